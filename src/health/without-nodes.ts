@@ -1,5 +1,7 @@
 /** Lets the health checks judge the rest of a cluster, when some of its nodes are known to be absent. */
-import { map, texts } from '../kubernetes/objects.ts';
+import { fieldsOf } from '../base/record.ts';
+import { DAEMON_SETS } from '../kubernetes/kinds/workloads.ts';
+import { selectorText } from '../kubernetes/label-selector.ts';
 import {
   isTrue,
   type KubernetesCallOptions,
@@ -26,15 +28,14 @@ export function withoutNodes(session: KubernetesSession, absent: readonly string
     });
   };
   const recountedDaemonSet = async (live: LiveObject, options?: KubernetesCallOptions): Promise<LiveObject> => {
-    const labels = Object.entries(texts(map(map(live, 'spec'), 'selector'), 'matchLabels'));
-    const labelSelector = labels.map((label) => label.join('=')).join(',');
+    const labelSelector = selectorText(DAEMON_SETS.parse(live).spec.selector.matchLabels);
     const pods = await session.pods({ namespace: live.metadata.namespace ?? 'default', labelSelector }, options);
     const present = pods.filter(isPresent);
     if (present.length === pods.length) return live;
 
     return {
       ...live,
-      status: { ...map(live, 'status'), desiredNumberScheduled: present.length, numberReady: readyAmong(present) },
+      status: { ...fieldsOf(live['status']), desiredNumberScheduled: present.length, numberReady: readyAmong(present) },
     };
   };
 
@@ -44,7 +45,7 @@ export function withoutNodes(session: KubernetesSession, absent: readonly string
       ...session.objects,
       async list(query, options) {
         const found = await session.objects.list(query, options);
-        return query.plural === 'daemonsets'
+        return query.plural === DAEMON_SETS.plural
           ? Promise.all(found.map((live) => recountedDaemonSet(live, options)))
           : found;
       },

@@ -8,7 +8,7 @@ import { objectText, referenceOf } from './addons/manifests.ts';
 import { ownerOf, ownerText } from './addons/owner.ts';
 import { stateOf } from './addons/state.ts';
 import { patchObject } from './change-object.ts';
-import { objects } from './objects.ts';
+import { map, objects, text } from './objects.ts';
 import type {
   ApplyAnswer,
   KubernetesCallOptions,
@@ -267,13 +267,9 @@ function sortedJson(value: unknown): string {
   );
 }
 
-function imageOf(workload: Manifest): string | undefined {
-  const spec = fieldOf(fieldOf(fieldOf(workload, 'spec'), 'template'), 'spec');
-  const containers = fieldOf(spec, 'containers');
-  const image = Array.isArray(containers) ? fieldOf(containers[0], 'image') : undefined;
-  return typeof image === 'string' ? image : undefined;
-}
+/** The object may be of any kind. */
+function imageOf(object: Manifest): string | undefined {
+  const [container = {}] = objects(map(map(map(object, 'spec'), 'template'), 'spec')['containers']);
 
-function fieldOf(value: unknown, key: string): unknown {
-  return isRecord(value) ? value[key] : undefined;
+  return text(container, 'image');
 }

@@ -2,7 +2,7 @@
  * The pod eviction subresource (kubernetes/kubernetes pkg/registry/core/pod/storage/eviction.go). The server deletes the pod if its
  * PodDisruptionBudget allows, and otherwise gives the reason.
  */
-import { map, number, objects, parse, text } from './objects.ts';
+import { parseStatus } from './exchange.ts';
 import type { EvictedPod, EvictionAnswer } from './port.ts';
 import type { KubernetesReply, KubernetesRequest } from './transport.ts';
 
@@ -21,12 +21,9 @@ export function evictionRequest({ namespace, name, uid }: EvictedPod): Pick<Kube
 export function parseEviction({ status, body, retryAfterMs }: KubernetesReply): EvictionAnswer {
   if (status < 300) return { kind: 'accepted' };
 
-  const answer = parse(body);
-  const details = map(answer, 'details');
-  const causes = objects(details['causes']);
-  const why =
-    causes.flatMap((cause) => text(cause, 'message') ?? [])[0] ?? text(answer, 'message') ?? `status ${status}`;
-  const seconds = number(details, 'retryAfterSeconds');
+  const { message, details } = parseStatus(body);
+  const { causes, retryAfterSeconds: seconds } = details;
+  const why = causes.find((cause) => cause.message)?.message || message || `status ${status}`;
   const pauseMs = seconds === undefined ? retryAfterMs : seconds * 1_000;
 
   switch (status) {
@@ -39,7 +36,7 @@ export function parseEviction({ status, body, retryAfterMs }: KubernetesReply): 
     case 504:
       return { kind: 'held', why, retryAfterMs: pauseMs };
     default:
-      return causes.some((cause) => text(cause, 'reason') === 'NamespaceTerminating')
+      return causes.some(({ reason }) => reason === 'NamespaceTerminating')
         ? { kind: 'gone' }
         : { kind: 'refused', why };
   }

@@ -1,10 +1,12 @@
 /** API server requests with timeouts and retries, and paginated lists. */
+import * as z from 'zod';
 import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline, timeoutText } from '../base/system.ts';
 import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
-import { map, objects, parse, text } from './objects.ts';
+import { fields, list, optionalCount, text } from './kinds/fields.ts';
+import { parseAnswer } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
 import type { ExpectedReply, KubernetesReply, KubernetesRequest, KubernetesTransport } from './transport.ts';
-import { fieldsOf } from '../base/record.ts';
+import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
 
 export type Exchange = <T>(
   request: KubernetesRequest,
@@ -97,10 +99,23 @@ function withIdleTimeout(
   };
 }
 
+const STATUS = z.object({
+  message: text,
+  details: fields({ retryAfterSeconds: optionalCount, causes: list({ reason: text, field: text, message: text }) }),
+});
+
+/** Parses the body of a refusal that the caller has expected. */
+export function parseStatus(body: string): z.output<typeof STATUS> {
+  return parseAnswer(STATUS, body);
+}
+
 /** The paging parameters, which error messages omit. */
 const PAGING = /[?&]limit=\d+(&continue=.*)?$/;
 
-type Fields = Readonly<Record<string, unknown>>;
+/** Any other object, such as a proxy's, must not pass for an empty list. */
+const PAGE = z
+  .object({ kind: text, metadata: fields({ continue: text }), items: z.array(z.custom<Fields>(isRecord)).nullish() })
+  .refine(({ kind, items }) => kind.endsWith('List') || items !== undefined, { path: ['items'], error: 'missing' });
 
 export interface WholeList {
   /** The items' kind, which the items themselves omit. */
@@ -110,24 +125,25 @@ export interface WholeList {
 
 /** Reads all pages of one snapshot. If the snapshot expires (410), reads the list again without paging, as client-go does. */
 export async function readList(exchange: Exchange, path: string, options?: KubernetesCallOptions): Promise<WholeList> {
-  const get = (query: string, statuses: readonly number[]): Promise<Fields | undefined> =>
+  const get = (query: string, statuses: readonly number[]): Promise<z.output<typeof PAGE> | undefined> =>
     exchange(
       { method: 'GET', path: `${path}${query}` },
-      { statuses, read: ({ status, body }) => (status === 410 ? undefined : parse(body)) },
+      { statuses, read: ({ status, body }) => (status === 410 ? undefined : parseAnswer(PAGE, body)) },
       options,
     );
   const limit = `${path.includes('?') ? '&' : '?'}limit=${PAGE_SIZE}`;
   let pages = [await get(limit, [200])];
 
   for (;;) {
-    const token = text(map(pages.at(-1) ?? {}, 'metadata'), 'continue') ?? '';
-    if (token === '') break;
+    const token = pages.at(-1)?.metadata.continue;
+    if (!token) break;
+
     const page = await get(`${limit}&continue=${encodeURIComponent(token)}`, [200, 410]);
     pages = page === undefined ? [await get('', [200])] : [...pages, page];
   }
 
   return {
-    kind: (text(pages[0] ?? {}, 'kind') ?? '').replace(/List$/, ''),
-    items: pages.flatMap((page) => objects(page?.['items'])),
+    kind: pages[0]?.kind.replace(/List$/, '') ?? '',
+    items: pages.flatMap((page) => page?.items ?? []),
   };
 }

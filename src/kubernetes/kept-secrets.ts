@@ -1,8 +1,11 @@
 /** Reads Secrets that must outlive the cluster, such as sealing keys. Returns them and their namespaces in a form that another cluster accepts. */
 import { matchesGlob } from '../base/glob.ts';
 import { IchorError } from '../base/errors.ts';
-import { map, text } from './objects.ts';
-import type { LiveObject, Manifest, ObjectServer } from './port.ts';
+import { NAMESPACES } from './kinds/cluster.ts';
+import { SECRETS, type Secret } from './kinds/config.ts';
+import { namespacedName, type KubernetesObject } from './kinds/fields.ts';
+import { listKind } from './kinds/kind.ts';
+import type { Manifest, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
 
 /** Each pattern is NAMESPACE/NAME, where `*` matches anything. Rejects if a pattern matches no Secret. */
@@ -11,13 +14,14 @@ export async function readKeptSecrets(
   patterns: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Manifest[]> {
-  const [secrets, namespaces] = await Promise.all(
-    ['secrets', 'namespaces'].map((plural) => server.list({ apiVersion: 'v1', plural }, { signal })),
-  );
-  const found = new Map<string, LiveObject>();
+  const [secrets, namespaces] = await Promise.all([
+    listKind(server, SECRETS, { signal }),
+    listKind(server, NAMESPACES, { signal }),
+  ]);
+  const found = new Map<string, Secret>();
 
   for (const pattern of patterns) {
-    const own = (secrets ?? []).filter((secret) => matchesGlob(pattern, namespacedName(secret)));
+    const own = secrets.filter((secret) => matchesGlob(pattern, namespacedName(secret)));
     if (own.length === 0)
       throw new IchorError('not-found', `the cluster has no Secret ${pattern}, so nothing was saved`, {
         hint: 'Write each entry of `keep.secrets` as NAMESPACE/NAME. `kubectl get secrets -A` lists all Secrets.',
@@ -25,32 +29,31 @@ export async function readKeptSecrets(
     for (const secret of own) found.set(namespacedName(secret), secret);
   }
 
-  const used = new Set([...found.values()].map(({ metadata }) => metadata.namespace));
-  return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(
-    toPortableManifest,
-  );
-}
+  const kept = [...found.values()];
+  const used = new Set(kept.map(({ metadata }) => metadata.namespace));
 
-function namespacedName({ metadata: { namespace = '', name } }: LiveObject): string {
-  return `${namespace}/${name}`;
+  return [
+    ...namespaces.filter(({ metadata }) => used.has(metadata.name)).map(toPortableManifest),
+    ...kept.map((secret) => ({
+      ...toPortableManifest(secret),
+      data: secret.data,
+      ...(secret.type && { type: secret.type }),
+    })),
+  ];
 }
 
 /** Drops cluster-specific fields: ids, owners, finalizers and kubectl's annotations. */
-function toPortableManifest(live: LiveObject): Manifest {
-  const { name, namespace, labels, annotations = {} } = live.metadata;
+function toPortableManifest({ kind, metadata: { name, namespace, labels, annotations } }: KubernetesObject): Manifest {
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, [RECORDS.addon.name]: __, ...notes } = annotations;
-  const type = text(live, 'type');
 
   return {
     apiVersion: 'v1',
-    kind: live.kind,
+    kind,
     metadata: {
       name,
-      ...(namespace === undefined ? {} : { namespace }),
-      ...(labels === undefined ? {} : { labels }),
-      ...(Object.keys(notes).length === 0 ? {} : { annotations: notes }),
+      ...(namespace !== undefined && { namespace }),
+      ...(Object.keys(labels).length > 0 && { labels }),
+      ...(Object.keys(notes).length > 0 && { annotations: notes }),
     },
-    ...(live.kind === 'Secret' ? { data: map(live, 'data') } : {}),
-    ...(type === undefined ? {} : { type }),
   };
 }

@@ -1,20 +1,20 @@
 /** Evaluates a LabelSelector. */
-import { fieldsOf, listField } from '../base/record.ts';
-import { map, objects, text } from './objects.ts';
+import type { LabelSelector } from './kinds/fields.ts';
 
 interface Labelled {
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> };
 }
 
 /** An empty or absent selector selects everything. */
-export function selects(selector: unknown, { metadata: { labels = {} } }: Labelled): boolean {
-  const fields = fieldsOf(selector);
+export function selects(selector: Partial<LabelSelector>, { metadata: { labels = {} } }: Labelled): boolean {
+  const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
+
   return (
-    Object.entries(map(fields, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
-    objects(fields['matchExpressions']).every((term) => {
-      const value = labels[text(term, 'key') ?? ''];
-      const operator = text(term, 'operator') ?? '';
-      const isMet = value !== undefined && (!operator.endsWith('In') || listField(term, 'values').includes(value));
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(({ key, operator, values }) => {
+      const value = labels[key];
+      const isMet = value !== undefined && (!operator.endsWith('In') || values.includes(value));
+
       return isMet !== operator.includes('Not');
     })
   );

@@ -1,8 +1,16 @@
 /** Calls for Leases (coordination.k8s.io/v1). Each write is conditional on the version that was read, so no other write is lost. */
 import type { IchorErrorCode } from '../base/errors.ts';
 import { catchCodes } from './errors.ts';
-import { map, number, parse, text } from './objects.ts';
-import type { KubernetesCallOptions, KubernetesSession, Lease, LeaseTerms, NamespacedName } from './port.ts';
+import { LEASES } from './kinds/cluster.ts';
+import { parseObject } from './objects.ts';
+import type {
+  KubernetesCallOptions,
+  KubernetesSession,
+  Lease,
+  LeaseTerms,
+  LiveObject,
+  NamespacedName,
+} from './port.ts';
 import type { KubernetesRequest } from './transport.ts';
 
 export type LeaseServer = Pick<KubernetesSession, 'lease' | 'writeLease' | 'deleteLease'>;
@@ -45,19 +53,20 @@ function leasePath(place: NamespacedName): string {
 }
 
 function parseLease(body: string): Lease {
-  return leaseOf(parse(body));
+  return leaseOf(parseObject(body));
 }
 
-export function leaseOf(lease: Readonly<Record<string, unknown>>): Lease {
-  const spec = map(lease, 'spec');
+export function leaseOf(live: LiveObject): Lease {
+  const { spec } = LEASES.parse(live);
+
   return {
     // A holder that releases the lease without deleting it leaves this empty.
-    holder: text(spec, 'holderIdentity') ?? '',
-    durationMs: (number(spec, 'leaseDurationSeconds') ?? 0) * 1000,
-    acquiredAt: Date.parse(text(spec, 'acquireTime') ?? '') || 0,
-    renewedAt: Date.parse(text(spec, 'renewTime') ?? '') || 0,
-    transitions: number(spec, 'leaseTransitions') ?? 0,
-    resourceVersion: text(map(lease, 'metadata'), 'resourceVersion') ?? '',
+    holder: spec.holderIdentity,
+    durationMs: spec.leaseDurationSeconds * 1000,
+    acquiredAt: spec.acquireTime,
+    renewedAt: spec.renewTime,
+    transitions: spec.leaseTransitions,
+    resourceVersion: live.metadata.resourceVersion,
   };
 }
 

@@ -1,14 +1,14 @@
 /** API calls for objects of any kind: discovery, server-side apply, patch and delete. */
+import * as z from 'zod';
 import { IchorError } from '../base/errors.ts';
 import { catchCodes } from './errors.ts';
-import { readList, type Exchange } from './exchange.ts';
+import { parseStatus, readList, type Exchange } from './exchange.ts';
 import { evictionRequest, parseEviction } from './evictions.ts';
-import { map, objects, parse, text } from './objects.ts';
+import { flag, list, text } from './kinds/fields.ts';
+import { liveObject, parseAnswer, parseObject } from './objects.ts';
 import type {
   ApplyAnswer,
-  FieldConflict,
   KubernetesCallOptions,
-  LiveObject,
   ObjectAddress,
   ObjectKind,
   ObjectSelection,
@@ -44,11 +44,11 @@ function readCalls(exchange: Exchange, send: Send): Reads {
       const read = () => readList(exchange, `${listPath(of)}${selectorOf(of)}`, options);
 
       // A 404 proves nothing by itself: a proxy may send it, or an API server that has not loaded a CRD yet.
-      const list =
+      const found =
         (await catchCodes(['not-found'], read(), undefined)) ??
         ((await isServed(of, options)) ? await read() : undefined);
 
-      return list?.items.map((item) => liveObject({ apiVersion: of.apiVersion, kind: list.kind, ...item })) ?? [];
+      return found?.items.map((item) => liveObject({ apiVersion: of.apiVersion, kind: found.kind, ...item })) ?? [];
     },
   };
 }
@@ -135,53 +135,35 @@ function objectPath(place: ObjectAddress): string {
   return `${listPath(place)}/${encodeURIComponent(place.name)}`;
 }
 
+/** Both lists are required, since a kind that discovery lacks counts as absent. */
+const GROUPS = z.object({ groups: z.array(z.object({ versions: list({ groupVersion: z.string() }) })) });
+const RESOURCES = z.object({ resources: z.array(z.object({ name: text, kind: text, namespaced: flag })).nullable() });
+
 export function parseApiVersions(body: string): readonly string[] {
-  const versions = objects(parse(body)['groups']).flatMap((group) => objects(group['versions']));
-  return ['v1', ...versions.flatMap((version) => text(version, 'groupVersion') ?? [])];
+  const versions = parseAnswer(GROUPS, body).groups.flatMap((group) => group.versions);
+
+  return ['v1', ...versions.map(({ groupVersion }) => groupVersion)];
 }
 
+/** Leaves out subresources such as `deployments/scale`. */
 function parseKinds(body: string): readonly ObjectKind[] {
-  return objects(parse(body)['resources']).flatMap((resource) => {
-    const plural = text(resource, 'name') ?? '';
-    const kind = text(resource, 'kind') ?? '';
-    // Skip subresources such as `deployments/scale`.
-    return plural.includes('/') ? [] : [{ kind, plural, isNamespaced: resource['namespaced'] === true }];
-  });
-}
-
-function parseObject(body: string): LiveObject {
-  return liveObject(parse(body));
-}
-
-function liveObject(value: Readonly<Record<string, unknown>>): LiveObject {
-  const metadata = map(value, 'metadata');
-  const apiVersion = text(value, 'apiVersion');
-  const kind = text(value, 'kind');
-  const name = text(metadata, 'name');
-  if (apiVersion === undefined || kind === undefined || name === undefined)
-    throw new IchorError('failed', 'the Kubernetes API answered with an object without kind or name');
-
-  const uid = text(metadata, 'uid') ?? '';
-  const resourceVersion = text(metadata, 'resourceVersion') ?? '';
-  return { ...value, apiVersion, kind, metadata: { ...metadata, name, uid, resourceVersion } };
+  return (parseAnswer(RESOURCES, body).resources ?? [])
+    .filter(({ name }) => !name.includes('/'))
+    .map(({ name, kind, namespaced }) => ({ kind, plural: name, isNamespaced: namespaced }));
 }
 
 function parseApplied(status: number, body: string): ApplyAnswer {
   if (status !== 409) return { kind: 'applied', object: parseObject(body) };
 
-  const answer = parse(body);
-  const fields = objects(map(answer, 'details')['causes']).flatMap((cause): readonly FieldConflict[] =>
-    text(cause, 'reason') === 'FieldManagerConflict'
-      ? [
-          {
-            field: text(cause, 'field') ?? '',
-            manager: /conflict with "([^"]*)"/.exec(text(cause, 'message') ?? '')?.[1] ?? 'another manager',
-          },
-        ]
-      : [],
-  );
-  if (fields.length === 0)
-    throw new IchorError('world-moved', `the Kubernetes API answered 409: ${text(answer, 'message') ?? '(no text)'}`);
+  const answer = parseStatus(body);
+  const conflicts = answer.details.causes.filter(({ reason }) => reason === 'FieldManagerConflict');
+  if (conflicts.length === 0)
+    throw new IchorError('world-moved', `the Kubernetes API answered 409: ${answer.message || '(no text)'}`);
+
+  const fields = conflicts.map(({ field, message }) => ({
+    field,
+    manager: /conflict with "([^"]*)"/.exec(message)?.[1] ?? 'another manager',
+  }));
 
   return { kind: 'conflict', fields };
 }

@@ -1,7 +1,8 @@
 /** The ConfigMaps in which Kubernetes tells pods and extension API servers which CAs to trust. */
 import { splitCertificates } from '../pki/inspect.ts';
 import { catchCodes } from './errors.ts';
-import { texts } from './objects.ts';
+import { CONFIG_MAPS } from './kinds/config.ts';
+import { listKind } from './kinds/kind.ts';
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 
 type IsOld = (pem: string) => boolean;
@@ -12,8 +13,9 @@ export async function pendingRootCa(
   isOld: IsOld,
   options: KubernetesCallOptions,
 ): Promise<string | undefined> {
-  const selection = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: 'metadata.name=kube-root-ca.crt' };
-  const stale = (await objects.list(selection, options)).find((one) => isOld(texts(one, 'data')['ca.crt'] ?? ''));
+  const published = await listKind(objects, CONFIG_MAPS, options, { fieldSelector: 'metadata.name=kube-root-ca.crt' });
+  const stale = published.find(({ data }) => isOld(data['ca.crt'] ?? ''));
+
   return stale && `the new CA in the ConfigMap ${stale.metadata.namespace}/kube-root-ca.crt`;
 }
 
@@ -34,14 +36,16 @@ export async function dropExtensionCas(
   options: KubernetesCallOptions,
 ): Promise<string | undefined> {
   const found = await objects.get(EXTENSION_TRUST, options);
-  const changed = Object.entries(found === undefined ? {} : texts(found, 'data')).flatMap(([key, text]) => {
+  if (found === undefined) return undefined;
+
+  const changed = Object.entries(CONFIG_MAPS.parse(found).data).flatMap(([key, text]) => {
     const all = key.endsWith('ca-file') ? splitCertificates(text) : [];
     const kept = all.filter((one) => !isOld(one));
     return kept.length === all.length ? [] : [[key, kept.join('')] as const];
   });
   if (changed.length === 0) return undefined;
 
-  const part = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
+  const part = { metadata: { resourceVersion: found.metadata.resourceVersion }, data: Object.fromEntries(changed) };
   await catchCodes(['world-moved'], objects.merge(EXTENSION_TRUST, part, options), undefined);
   return 'the ConfigMap extension-apiserver-authentication to lose the old CA';
 }

@@ -1,6 +1,6 @@
 /** A renamed machine registers a new Node. This module carries the user's labels and taints over from the old one. */
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
-import { map, objects, text, texts } from './objects.ts';
+import { map, objects, text } from './objects.ts';
 
 const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
@@ -37,13 +37,11 @@ export async function inheritNode(
 }
 
 function missingLabels(former: LiveObject, present: LiveObject): Readonly<Record<string, string>> {
-  const own = texts(map(present, 'metadata'), 'labels');
+  const own = present.metadata.labels ?? {};
   const made = keysOwnedByTalos(former, 'labels');
 
   return Object.fromEntries(
-    Object.entries(texts(map(former, 'metadata'), 'labels')).filter(
-      ([key]) => !made.has(key) && own[key] === undefined,
-    ),
+    Object.entries(former.metadata.labels ?? {}).filter(([key]) => !made.has(key) && own[key] === undefined),
   );
 }
 
@@ -57,6 +55,7 @@ function missingTaints(former: LiveObject, present: LiveObject): readonly unknow
   });
 }
 
+/** The list is written back as a whole, so each taint keeps all its fields. */
 function taintsOf(node: LiveObject): ReturnType<typeof objects> {
   return objects(map(node, 'spec')['taints']);
 }

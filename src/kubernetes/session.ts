@@ -1,16 +1,22 @@
 /** Implements the Kubernetes port over any transport, so that sockets and the simulator share paths and parsing. */
+import * as z from 'zod';
 import type { Clock } from '../base/system.ts';
 import { socketKey } from '../base/world.ts';
-import { catchCodes } from './errors.ts';
 import { createExchange, type Exchange } from './exchange.ts';
+import { NAMESPACES } from './kinds/cluster.ts';
+import { CONFIG_MAPS } from './kinds/config.ts';
+import { getKind } from './kinds/kind.ts';
 import { leaseCalls } from './leases.ts';
 import { objectCalls } from './object-calls.ts';
-import { parseAllowed, parseConfigMap, parseCreationTimestamp, parseVersion } from './objects.ts';
+import { parseAnswer, parseObject } from './objects.ts';
 import type { KubernetesCallOptions, KubernetesConnector, KubernetesSession, KubernetesTarget } from './port.ts';
 import type { KubernetesRequest, KubernetesTransport, OpenTransport } from './transport.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import type { ReadCache } from './read-cache.ts';
 import { typedLists } from './typed-lists.ts';
+
+const VERSION = z.object({ gitVersion: z.string() });
+const ACCESS_REVIEW = z.object({ status: z.object({ allowed: z.boolean() }) });
 
 /** Rebuilds each session over a cache. Kept beside the sessions, so that the port says nothing of requests. */
 const cachingForms = new WeakMap<KubernetesSession, (cache: ReadCache) => KubernetesSession>();
@@ -51,9 +57,9 @@ function createSession(
 
   return {
     target,
-    version: (options) => get('/version', parseVersion, options),
+    version: (options) => get('/version', (body) => parseAnswer(VERSION, body).gitVersion, options),
     ready: (options) => get('/readyz', () => undefined, options),
-    bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreationTimestamp, options),
+    bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreationTime, options),
 
     isAllowed: (spec, options) =>
       send(
@@ -62,9 +68,14 @@ function createSession(
           path: '/apis/authorization.k8s.io/v1/subjectaccessreviews',
           body: JSON.stringify({ apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }),
         },
-        parseAllowed,
+        (body) => parseAnswer(ACCESS_REVIEW, body).status.allowed,
         options,
       ),
+    async configMap(place, options = {}) {
+      const found = await getKind(objects, CONFIG_MAPS, place, options);
+
+      return found && { data: found.data };
+    },
     dialKubelet: (node, options) => dialKubelet(exchange, node, options),
     ...singleReads(get),
     ...typedLists(objects),
@@ -75,6 +86,14 @@ function createSession(
       this.close();
     },
   };
+}
+
+function parseCreationTime(body: string): number {
+  const { creationTimestamp } = NAMESPACES.parse(parseObject(body)).metadata;
+  if (creationTimestamp === 0)
+    throw new IchorError('failed', 'the Kubernetes API did not say when the object was created');
+
+  return creationTimestamp;
 }
 
 /**
@@ -95,7 +114,7 @@ async function dialKubelet(exchange: Exchange, node: string, options?: Kubernete
 
 type Get = <T>(path: string, parse: (body: string) => T, options?: KubernetesCallOptions) => Promise<T>;
 
-function singleReads(get: Get): Pick<KubernetesSession, 'kubeletHealthy' | 'podLog' | 'configMap'> {
+function singleReads(get: Get): Pick<KubernetesSession, 'kubeletHealthy' | 'podLog'> {
   return {
     kubeletHealthy(node, options) {
       const ask = (): Promise<undefined> => get(`/api/v1/nodes/${node}/proxy/healthz`, () => undefined, options);
@@ -107,11 +126,5 @@ function singleReads(get: Get): Pick<KubernetesSession, 'kubeletHealthy' | 'podL
     },
     podLog: ({ namespace, name }, options) =>
       get(`/api/v1/namespaces/${namespace}/pods/${name}/log`, (body) => body, options),
-    configMap: ({ namespace, name }, options) =>
-      catchCodes(
-        ['not-found'],
-        get(`/api/v1/namespaces/${namespace}/configmaps/${name}`, parseConfigMap, options),
-        undefined,
-      ),
   };
 }

@@ -4,7 +4,7 @@ import { map } from './objects.ts';
 import type { KubernetesCallOptions, NamespacedName, ObjectServer } from './port.ts';
 import { PODS, isActive, type Pod } from './kinds/pods.ts';
 import { listKind } from './kinds/kind.ts';
-import { conditionOf } from './kinds/fields.ts';
+import { conditionOf, labelSelector } from './kinds/fields.ts';
 
 export interface UnreadyPod extends NamespacedName {
   readonly node: string | undefined;
@@ -28,8 +28,9 @@ export async function unreadyPodOf(
     server.get({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s`, namespace, name }, options),
     listKind(server, PODS, options, { namespace }),
   ]);
-  const selector = map(workload ?? {}, 'spec')['selector'];
-  return selector === undefined ? undefined : worstPod(pods.filter((pod) => selects(selector, pod)));
+  const selector = labelSelector().parse(map(workload ?? {}, 'spec')['selector']);
+
+  return selector && worstPod(pods.filter((pod) => selects(selector, pod)));
 }
 
 /** Prefers a pod that restarts, then one with a message, to one that is only starting. */

@@ -133,7 +133,7 @@ function planOwner(plan: ObjectOf<typeof PLANS>, nodes: readonly KubernetesObjec
     ...(selector?.matchExpressions ?? []).filter(
       ({ operator, values }) => operator !== 'NotIn' || !values.includes(version),
     ),
-    { key: `plan.upgrade.cattle.io/${name}`, operator: 'NotIn', values: ['disabled', status.latestHash] },
+    { key: `plan.upgrade.cattle.io/${name}`, operator: 'NotIn', values: ['disabled', status.latestHash ?? []].flat() },
   ];
   const due = nodes.filter((node) => selector !== undefined && selects({ ...selector, matchExpressions }, node));
 

@@ -2,13 +2,14 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import * as z from 'zod';
 import type { VolumeBackup, VolumeBackups } from '../../backup/volumes/port.ts';
 import { volumeBackupsOf } from '../../backup/volumes/snapshot-tags.ts';
-import { fieldsOf } from '../../base/record.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
-import { objects } from '../../kubernetes/objects.ts';
 import { ensurePrivateFolder } from '../../secrets/private-file.ts';
 import { simulatedState } from '../environment/environment.ts';
+
+const SNAPSHOTS = z.array(z.object({ id: z.string(), fields: z.record(z.string(), z.unknown()) }));
 
 export function simulatedSnapshotsFile(worldFile: string): string {
   return join(simulatedState(worldFile), 'volume-snapshots.json');
@@ -20,9 +21,7 @@ export function simulatedVolumeBackups(worldFile: string, location: string, real
   const list = async (): Promise<readonly VolumeBackup[]> => {
     const snapshots: unknown = JSON.parse(readTextFileIfThere(simulatedSnapshotsFile(worldFile)) ?? '[]');
 
-    return volumeBackupsOf(
-      objects(snapshots).map((snapshot) => ({ id: String(snapshot['id']), fields: fieldsOf(snapshot['fields']) })),
-    );
+    return volumeBackupsOf(SNAPSHOTS.parse(snapshots));
   };
 
   return {

@@ -1,8 +1,8 @@
 /** Opens files with Kubernetes Secrets. The redactor learns their values before the caller gets them. */
 import { resolve } from 'node:path';
+import { fieldsOf } from '../../base/record.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
-import { texts } from '../../kubernetes/objects.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import type { SecretResolverOptions } from '../../secrets/reference.ts';
 import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
@@ -32,5 +32,9 @@ export async function readManifestFile(
 /** The values of a Secret that are not public, as they stand under `data`. Empty for any other kind. */
 function secretDataOf(object: Manifest): readonly string[] {
   if (object.kind !== 'Secret') return [];
-  return Object.entries(texts(object, 'data')).flatMap(([key, value]) => (PUBLIC_KEYS.has(key) ? [] : value));
+
+  // The file may be invalid, and its other values must still be hidden.
+  return Object.entries(fieldsOf(object['data'])).flatMap(([key, value]) =>
+    typeof value === 'string' && !PUBLIC_KEYS.has(key) ? value : [],
+  );
 }

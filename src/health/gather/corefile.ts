@@ -1,9 +1,9 @@
 /** Reads how the Corefile of Talos' CoreDNS was edited. That takes one call if nobody has touched it. */
 import { mentionsSecret } from '../../base/secret-guesses.ts';
+import { CONFIG_MAPS } from '../../kubernetes/kinds/config.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { readBuiltInManifests } from '../../observe/facts/bootstrap-manifests.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
 import type { CorefileEdit } from '../evidence.ts';
 import { editorsOf } from './edited-objects.ts';
 import { SECRET } from '../../talos/settings/shown.ts';
@@ -22,8 +22,8 @@ export async function readCorefileEdit(
 
   const own = [...(await readBuiltInManifests(plane, options)).values()]
     .flat()
-    .find((one) => textAt(one, 'kind') === 'ConfigMap' && textAt(one, 'metadata', 'name') === PLACE.name);
-  const [original, edited = ''] = [own, live].map((one) => textAt(one, 'data', 'Corefile'));
+    .find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === PLACE.name);
+  const [original, edited = ''] = [own, live].map((one) => one && CONFIG_MAPS.parse(one).data['Corefile']);
   const lines = original === undefined ? [] : changedLines(original, edited);
 
   return lines.length === 0 ? undefined : { editedBy: editors.join(', '), lines, hidesServices: hidesServices(edited) };

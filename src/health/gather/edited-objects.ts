@@ -3,10 +3,10 @@ import { fieldsOf } from '../../base/record.ts';
 import { KindResolver } from '../../kubernetes/addons/kinds.ts';
 import { objectText, referenceOf } from '../../kubernetes/addons/manifests.ts';
 import { ownerOf } from '../../kubernetes/addons/owner.ts';
+import { objects, text } from '../../kubernetes/objects.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { readBuiltInManifests } from '../../observe/facts/bootstrap-manifests.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
-import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ChangedObject } from '../evidence.ts';
 
 export async function readEditedObjects(
@@ -29,13 +29,13 @@ export async function readEditedObjects(
 export function editorsOf(live: LiveObject): readonly string[] {
   if (ownerOf(live, { isMarkEnough: true }).kind !== 'talos') return [];
 
-  const edits = listAt(live.metadata, 'managedFields').filter(
+  const edits = objects(live.metadata['managedFields']).filter(
     (entry) =>
-      !/^(talos|talosctl|ichor|kube-(apiserver|controller-manager))$/.test(textAt(entry, 'manager') ?? '') &&
-      fieldPaths(mapAt(entry, 'fieldsV1')).some((path) => !HARMLESS.test(path)),
+      !/^(talos|talosctl|ichor|kube-(apiserver|controller-manager))$/.test(text(entry, 'manager') ?? '') &&
+      fieldPaths(entry['fieldsV1']).some((path) => !HARMLESS.test(path)),
   );
 
-  return [...new Set(edits.flatMap((entry) => textAt(entry, 'manager') ?? []))];
+  return [...new Set(edits.flatMap((entry) => text(entry, 'manager') ?? []))];
 }
 
 /** Labels, annotations and the status of the object, its number of replicas, and the mark of `kubectl rollout restart`. */

@@ -1,14 +1,17 @@
 /** Creates, finds and removes the objects of one probe. */
 import pLimit from 'p-limit';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { listKind, type Kind, type Selector } from '../../kubernetes/kinds/kind.ts';
+import { EVENTS, PODS, type ObjectEvent, type Pod } from '../../kubernetes/kinds/pods.ts';
 import type { LiveObject, Manifest, ObjectSelection, ObjectServer, ManifestMetadata } from '../../kubernetes/port.ts';
 import { RECORD_NAMESPACE as namespace, RECORDS } from '../../kubernetes/records.ts';
 import { LIFETIME_MS } from './manifests.ts';
 
 const LABEL = RECORDS.probe.name;
-const PODS = { apiVersion: 'v1', plural: 'pods', namespace };
+const POD_PLACE = { apiVersion: 'v1', plural: 'pods', namespace };
 /** The Job is removed last, so that any objects left behind still expire with it. */
 const KINDS: Readonly<Record<string, ObjectSelection>> = {
-  Pod: PODS,
+  Pod: POD_PLACE,
   Service: { apiVersion: 'v1', plural: 'services', namespace },
   NetworkPolicy: { apiVersion: 'networking.k8s.io/v1', plural: 'networkpolicies', namespace },
   Job: { apiVersion: 'batch/v1', plural: 'jobs', namespace },
@@ -41,7 +44,7 @@ export class ProbeObjects {
     const object = { ...manifest, metadata: { name, namespace, labels: { [LABEL]: this.#name }, ...owned } };
     const answer = await this.#limit(() =>
       this.#server.apply(
-        { ...PODS, ...KINDS[manifest.kind], name },
+        { ...POD_PLACE, ...KINDS[manifest.kind], name },
         object,
         { manager: 'ichor', force: true },
         { signal: this.#signal, timeoutMs },
@@ -53,15 +56,25 @@ export class ProbeObjects {
     return answer.object;
   }
 
-  pods(): Promise<readonly LiveObject[]> {
-    return this.#server.list({ ...PODS, labelSelector: `${LABEL}=${this.#name}` }, { signal: this.#signal, timeoutMs });
+  async createPod(manifest: Manifest): Promise<Pod> {
+    return PODS.parse(await this.create(manifest));
   }
 
-  events(): Promise<readonly LiveObject[]> {
-    return this.#server.list(
-      { ...PODS, plural: 'events', fieldSelector: 'type=Warning' },
-      { signal: this.#signal, timeoutMs },
-    );
+  pods(): Promise<readonly Pod[]> {
+    return this.#list(PODS, { labelSelector: `${LABEL}=${this.#name}` });
+  }
+
+  events(): Promise<readonly ObjectEvent[]> {
+    return this.#list(EVENTS, { fieldSelector: 'type=Warning' });
+  }
+
+  /** Any failure rejects as `unreachable`: unlike a refused pod, a failed read says nothing about a node. */
+  async #list<T>(kind: Kind<T>, selector: Selector): Promise<readonly T[]> {
+    try {
+      return await listKind(this.#server, kind, { signal: this.#signal, timeoutMs }, { namespace, ...selector });
+    } catch (cause) {
+      throw new IchorError('unreachable', messageOf(cause), { cause });
+    }
   }
 
   /** Removes this probe's objects, even after Ctrl-C. Also removes expired probes, but keeps other probes, which may still be running. */

@@ -1,8 +1,8 @@
 /** Runs the pods of a probe, reads their results, and removes them. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import type { LiveObject, Manifest, ObjectServer } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
+import type { ObjectEvent, Pod } from '../../kubernetes/kinds/pods.ts';
+import type { Manifest, ObjectServer } from '../../kubernetes/port.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { refusalText } from '../object-facts.ts';
 import { openPolicy, ownerJob, type ProbeSpec } from './manifests.ts';
@@ -50,16 +50,13 @@ export async function runPods(
   probe: ProbeSetting,
   objects: ProbeObjects,
   manifests: readonly Manifest[],
-  isDone: (pod: LiveObject) => boolean,
-): Promise<readonly LiveObject[]> {
+  isDone: (pod: Pod) => boolean,
+): Promise<readonly Pod[]> {
   return awaitPods(probe, objects, await createPods(objects, manifests), { isDone });
 }
 
-export async function createPods(
-  objects: ProbeObjects,
-  manifests: readonly Manifest[],
-): Promise<readonly LiveObject[]> {
-  const creations = manifests.map((manifest) => objects.create(manifest));
+export async function createPods(objects: ProbeObjects, manifests: readonly Manifest[]): Promise<readonly Pod[]> {
+  const creations = manifests.map((manifest) => objects.createPod(manifest));
   // Let all creations settle first, so that none is in flight when a failure triggers cleanup.
   await Promise.allSettled(creations);
   return Promise.all(creations);
@@ -68,9 +65,9 @@ export async function createPods(
 export async function awaitPods(
   { clock, signal, stuckMs = ROUND_MS }: ProbeSetting,
   objects: ProbeObjects,
-  created: readonly LiveObject[],
-  { isDone, withinMs = ROUND_MS }: { readonly isDone: (pod: LiveObject) => boolean; readonly withinMs?: number },
-): Promise<readonly LiveObject[]> {
+  created: readonly Pod[],
+  { isDone, withinMs = ROUND_MS }: { readonly isDone: (pod: Pod) => boolean; readonly withinMs?: number },
+): Promise<readonly Pod[]> {
   const since = monotonic(clock);
   let pods = created;
 
@@ -88,34 +85,39 @@ export async function awaitPods(
   }
 }
 
-export function nodeOf(pod: LiveObject): string {
-  return textAt(pod, 'spec', 'nodeName') ?? '';
+export function nodeOf(pod: Pod): string {
+  return pod.spec.nodeName ?? '';
 }
 
-export function stateOf(pod: LiveObject, state: 'waiting' | 'running' | 'terminated'): unknown {
-  return valueAt(listAt(pod, 'status', 'containerStatuses')[0], 'state', state);
+/** The state of the pod's only container. Undefined until the kubelet has reported it. */
+export function stateOf({ status }: Pod): Pod['status']['containerStatuses'][number]['state'] | undefined {
+  return status.containerStatuses[0]?.state;
 }
 
-export function ipOf(pod: LiveObject): string {
-  return textAt(pod, 'status', 'podIP') ?? '';
+export function ipOf(pod: Pod): string {
+  return pod.status.podIP ?? '';
 }
 
-export function isServing(pod: LiveObject): boolean {
-  return stateOf(pod, 'running') !== undefined && textAt(pod, 'status', 'podIP') !== undefined;
+export function isServing(pod: Pod): boolean {
+  return stateOf(pod)?.running !== undefined && pod.status.podIP !== undefined;
 }
 
-export function failuresOf(pod: LiveObject): readonly string[] {
-  return (textAt(stateOf(pod, 'terminated'), 'message') ?? '').match(/(?<=^failed )\S+$/gm)?.toSorted() ?? [];
-}
-
-export function hasVerdict(pod: LiveObject): boolean {
-  return textAt(pod, 'status', 'phase') === 'Succeeded' || failuresOf(pod).length > 0;
-}
-
-function hasPodFailed(pod: LiveObject): boolean {
+export function failuresOf(pod: Pod): readonly string[] {
   return (
-    textAt(pod, 'status', 'phase') === 'Failed' ||
-    /Image|CrashLoop|ContainerError|ContainerConfigError/.test(textAt(stateOf(pod, 'waiting'), 'reason') ?? '')
+    stateOf(pod)
+      ?.terminated?.message?.match(/(?<=^failed )\S+$/gm)
+      ?.toSorted() ?? []
+  );
+}
+
+export function hasVerdict(pod: Pod): boolean {
+  return pod.status.phase === 'Succeeded' || failuresOf(pod).length > 0;
+}
+
+function hasPodFailed(pod: Pod): boolean {
+  return (
+    pod.status.phase === 'Failed' ||
+    /Image|CrashLoop|ContainerError|ContainerConfigError/.test(stateOf(pod)?.waiting?.reason ?? '')
   );
 }
 
@@ -123,21 +125,18 @@ function hasPodFailed(pod: LiveObject): boolean {
  * The result for a probe pod that did not run. A starting pod without a warning event is `untested` rather than `stuck`, since its image pull
  * may just be slow.
  */
-export function notRunResult(pod: LiveObject, events: readonly LiveObject[]): ProbeResult {
-  const warning = events.findLast((event) => textAt(event, 'involvedObject', 'name') === pod.metadata.name);
-  const messages = [pod['status'], stateOf(pod, 'terminated'), stateOf(pod, 'waiting'), warning].map((part) =>
-    textAt(part, 'message'),
-  );
-  const isIgnored = listAt(pod, 'status', 'containerStatuses').length === 0;
+export function notRunResult(pod: Pod, events: readonly ObjectEvent[]): ProbeResult {
+  const warning = events.findLast(({ involvedObject }) => involvedObject.name === pod.metadata.name);
+  const state = stateOf(pod);
+  const messages = [pod.status, state?.terminated, state?.waiting, warning].map((part) => part?.message);
 
+  const isIgnored = state === undefined;
   const isStuck = !hasPodFailed(pod) && (warning !== undefined || isIgnored);
 
   return {
     kind: isStuck ? 'stuck' : 'untested',
     open: !isStuck && !hasPodFailed(pod) ? 'starting' : undefined,
     node: nodeOf(pod),
-    why:
-      messages.find(Boolean)?.trim() ??
-      `the pod is still ${textAt(pod, 'status', 'phase')} after ${ROUND_MS / 1_000} s`,
+    why: messages.find(Boolean)?.trim() ?? `the pod is still ${pod.status.phase} after ${ROUND_MS / 1_000} s`,
   };
 }

@@ -2,7 +2,8 @@
  * The pod probe does what an application does. On each node a server pod starts, and the scheduler places a client, which calls its peers and
  * a new Service, and looks that Service up by name. The server's log is read through the API server.
  */
-import { listAt, textAt } from '../../talos/effective/accessors.ts';
+import type { Pod } from '../../kubernetes/kinds/pods.ts';
+import { SERVICES } from '../../kubernetes/kinds/services.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { forgetPassedTests } from './failure-record.ts';
 import { clientPod, serverPod, serverService } from './manifests.ts';
@@ -21,7 +22,7 @@ import {
   type ProbeSetting,
 } from './pods.ts';
 import { messageOf } from '../../base/errors.ts';
-import type { KubernetesSession, LiveObject, Manifest } from '../../kubernetes/port.ts';
+import type { KubernetesSession, Manifest } from '../../kubernetes/port.ts';
 import { runPulls, type PullTest } from './pulls.ts';
 
 export interface Probe extends ProbeSetting {
@@ -51,7 +52,7 @@ const MAX_NAME_SERVERS = 2;
 
 async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<readonly ProbeResult[]> {
   const service = probe.isOnlyForPods === true ? undefined : await objects.create(serverService(probe));
-  const serviceIp = service && (textAt(service, 'spec', 'clusterIP') ?? '');
+  const serviceIp = service && SERVICES.parse(service).spec.clusterIP;
   const servers = await runPods(
     probe,
     objects,
@@ -116,18 +117,18 @@ async function runClients(
   objects: ProbeObjects,
   count: number,
   clientOf: (index: number, isScheduled: boolean) => Manifest,
-): Promise<readonly { readonly pod: LiveObject; readonly isIgnored: boolean }[]> {
+): Promise<readonly { readonly pod: Pod; readonly isIgnored: boolean }[]> {
   const manifests = Array.from({ length: count }, (_, index) => clientOf(index, probe.isOnlyForPods !== true));
-  const isAnswered = (pod: LiveObject): boolean =>
-    nodeOf(pod) !== '' || listAt(pod, 'status', 'conditions').some((one) => textAt(one, 'reason') === 'Unschedulable');
+  const isAnswered = (pod: Pod): boolean =>
+    nodeOf(pod) !== '' || pod.status.conditions.some(({ reason }) => reason === 'Unschedulable');
   const offered = await awaitPods({ ...probe, stuckMs: undefined }, objects, await createPods(objects, manifests), {
     isDone: isAnswered,
     withinMs: SCHEDULING_MS,
   });
 
-  const bound: LiveObject[] = [];
+  const bound: Pod[] = [];
   for (const [index, pod] of offered.entries())
-    bound.push(nodeOf(pod) === '' ? await objects.create(clientOf(index, false)) : pod);
+    bound.push(nodeOf(pod) === '' ? await objects.createPod(clientOf(index, false)) : pod);
 
   const pods = await awaitPods(probe, objects, bound, { isDone: hasVerdict });
   return pods.map((pod, index) => ({ pod, isIgnored: !isAnswered(offered[index] ?? pod) }));
@@ -138,7 +139,7 @@ const LOG_TIMEOUT_MS = 10_000;
 /** Returns the error of each pod whose log cannot be read in two tries. Go quotes the URL before the cause, and that has the pod's random name. */
 function logErrors(
   { podLog, isOnlyForPods, signal }: Probe,
-  pods: readonly LiveObject[],
+  pods: readonly Pod[],
 ): Promise<readonly (string | undefined)[]> {
   if (podLog === undefined || isOnlyForPods === true) return Promise.resolve([]);
 

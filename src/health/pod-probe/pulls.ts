@@ -1,6 +1,8 @@
 /** Tests whether a node still resolves images through its registries and mirrors. */
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
+import { NODE_IMAGES } from '../../kubernetes/kinds/cluster.ts';
+import { getKind } from '../../kubernetes/kinds/kind.ts';
+import type { Pod } from '../../kubernetes/kinds/pods.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import { pullPod } from './manifests.ts';
 import type { ProbeObjects } from './objects.ts';
 import { runPods, stateOf, type ProbeSetting } from './pods.ts';
@@ -24,15 +26,10 @@ export async function choosePulls(
   node: string,
   signal: AbortSignal,
 ): Promise<readonly PullTest[]> {
-  const found = await server.get({ apiVersion: 'v1', plural: 'nodes', name: node }, { signal });
-  const images = listAt(found, 'status', 'images')
-    .toSorted((one, other) => Number(valueAt(other, 'sizeBytes')) - Number(valueAt(one, 'sizeBytes')))
-    .flatMap(
-      (entry) =>
-        listAt(entry, 'names')
-          .map(String)
-          .find((name) => name.includes('@')) ?? [],
-    );
+  const found = await getKind(server, NODE_IMAGES, { name: node }, { signal });
+  const images = (found?.status.images ?? [])
+    .toSorted((one, other) => other.sizeBytes - one.sizeBytes)
+    .flatMap(({ names }) => names.find((name) => name.includes('@')) ?? []);
   const smallest = new Map(images.map((image) => [image.split('/')[0] ?? '', image]));
 
   return [...smallest].slice(0, MAX_REGISTRIES).map(([registry, image]) => ({ node, registry, image }));
@@ -49,9 +46,9 @@ export async function runPulls(
 
   return tests.flatMap((test, index): readonly PullResult[] => {
     const pod = pods[index];
-    const waiting = pod && stateOf(pod, 'waiting');
-    const reason = textAt(waiting, 'reason') ?? '';
-    const message = textAt(waiting, 'message') ?? reason;
+    if (pod === undefined) return [];
+
+    const { reason = '', message = reason } = stateOf(pod)?.waiting ?? {};
     if (/ErrImagePull|ImagePullBackOff|RegistryUnavailable/.test(reason))
       return /too ?many ?requests|QPS exceeded/i.test(message) ? [] : [{ ...test, error: message }];
 
@@ -60,6 +57,6 @@ export async function runPulls(
   });
 }
 
-function hasStarted(pod: LiveObject | undefined): boolean {
-  return (textAt(pod, 'status', 'phase') ?? 'Pending') !== 'Pending';
+function hasStarted({ status }: Pod): boolean {
+  return status.phase !== '' && status.phase !== 'Pending';
 }

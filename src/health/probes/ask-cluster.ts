@@ -1,6 +1,8 @@
 /** Runs one cluster probe. A missing object counts as waiting, since it may yet be installed. */
 import { messageOf } from '../../base/errors.ts';
 import { describeProbe, type ClusterProbe } from '../../catalog/probes/probe.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 import { isTrue, type KubernetesPod, type KubernetesSession, type LonghornNode } from '../../kubernetes/port.ts';
 import type { HealthInput } from '../check.ts';
 import { fails, holds, waits, unreadInKubernetes, type ProbeAnswer } from '../../observe/probes/answer.ts';
@@ -59,7 +61,7 @@ async function askPods(
     let pods = await labelled(usual);
 
     if (pods.length === 0) {
-      const [other] = await session.objects.list({ apiVersion: 'v1', plural: 'pods', labelSelector }, { signal });
+      const [other] = await listKind(session.objects, PODS, { signal }, { labelSelector });
       if (other?.metadata.namespace === undefined) continue;
       [namespace, pods] = [other.metadata.namespace, await labelled(other.metadata.namespace)];
     }

@@ -2,6 +2,8 @@
  * Cordons and uncordons nodes. The same call annotates the Node with the run, so that a later run on any computer can uncordon it after a
  * kill. Nodes cordoned by somebody else stay cordoned.
  */
+import { NODES } from '../kinds/cluster.ts';
+import { getKind } from '../kinds/kind.ts';
 import type { KubernetesCallOptions, KubernetesNode, ObjectServer } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
@@ -18,8 +20,9 @@ export async function cordonNode(
   holder: string,
   options: KubernetesCallOptions,
 ): Promise<void> {
-  const node = await objects.get(nodeAddress(name), options);
-  if (node === undefined || isCordoned(node)) return;
+  const node = await getKind(objects, NODES, { name }, options);
+  if (node === undefined || node.spec.unschedulable) return;
+
   const patch = { metadata: { annotations: { [CORDONED_BY]: holder } }, spec: { unschedulable: true } };
   await objects.merge(nodeAddress(name), patch, options);
 }
@@ -37,7 +40,7 @@ export async function uncordonNode(
     ...options
   }: KubernetesCallOptions & { readonly isOff?: boolean; readonly wasLeftToTalos?: boolean },
 ): Promise<void> {
-  const annotations = (await objects.get(nodeAddress(name), options))?.metadata.annotations ?? {};
+  const annotations = (await getKind(objects, NODES, { name }, options))?.metadata.annotations ?? {};
   const isOwn = CORDONED_BY in annotations || (wasLeftToTalos && CORDONED_BY_TALOS in annotations);
   if (!isOwn) return;
 
@@ -56,8 +59,9 @@ export async function uncordonAtBoot(
   name: string,
   { staysOff, ...options }: KubernetesCallOptions & { readonly staysOff: boolean },
 ): Promise<void> {
-  const node = await objects.get(nodeAddress(name), options);
-  if (node?.metadata.annotations?.[CORDONED_BY] === undefined) return;
+  const node = await getKind(objects, NODES, { name }, options);
+  if (node?.metadata.annotations[CORDONED_BY] === undefined) return;
+
   const annotations = { [CORDONED_BY_TALOS]: 'true', ...(staysOff && { [CORDONED_BY]: null }) };
   await objects.merge(nodeAddress(name), { metadata: { annotations } }, options);
 }
@@ -65,9 +69,4 @@ export async function uncordonAtBoot(
 /** True if the user set the cordon, so neither Ichor nor Talos will remove it. */
 export function isCordonedByUser({ unschedulable, annotations }: KubernetesNode): boolean {
   return unschedulable && !(CORDONED_BY in annotations) && !(CORDONED_BY_TALOS in annotations);
-}
-
-function isCordoned(node: Readonly<Record<string, unknown>>): boolean {
-  const { spec } = node;
-  return typeof spec === 'object' && spec !== null && 'unschedulable' in spec && spec.unschedulable === true;
 }

@@ -1,5 +1,4 @@
 /** Judges where a pod can run, and so which pods a drain evicts. Pure. */
-import { map, text } from '../objects.ts';
 import { selects } from '../label-selector.ts';
 import { needsEviction, stopsWithNode, type PlacedPod } from './pods.ts';
 import type { Requests } from './requests.ts';
@@ -65,8 +64,7 @@ function servesItsNode({ controller }: PlacedPod): boolean {
 
 /** True if the pod's required anti-affinity keeps it from a pod that stays in the node's topology domain. */
 function avoids(pod: PlacedPod, node: SchedulingNode, { pods, nodes }: Placement): boolean {
-  return (pod.antiAffinityTerms ?? []).some((term) => {
-    const key = text(term, 'topologyKey') ?? '';
+  return (pod.antiAffinityTerms ?? []).some(({ topologyKey: key, labelSelector }) => {
     const domain = nodes
       .filter(({ name, labels }) => name !== pod.node && key in labels && labels[key] === node.labels[key])
       .map(({ name }) => name);
@@ -76,7 +74,7 @@ function avoids(pod: PlacedPod, node: SchedulingNode, { pods, nodes }: Placement
         other.namespace === pod.namespace &&
         domain.includes(other.node ?? '') &&
         stopsWithNode(other) &&
-        selects(map(term, 'labelSelector'), { metadata: other }),
+        selects(labelSelector, { metadata: other }),
     );
   });
 }

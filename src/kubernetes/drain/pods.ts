@@ -1,12 +1,11 @@
 /** Parses pods for a drain: which must be evicted, and what data they lose. */
 import { posix } from 'node:path';
-import type { Fields } from '../../base/record.ts';
 import type { ObjectServer, KubernetesCallOptions } from '../port.ts';
 import { pinnedNodes } from './pinned-nodes.ts';
 import { requestsOf, type Requests } from './requests.ts';
 import { PODS, claimNamesOf, type Pod } from '../kinds/pods.ts';
 import { listKind, type Selector } from '../kinds/kind.ts';
-import { conditionOf } from '../kinds/fields.ts';
+import { conditionOf, type LabelSelector } from '../kinds/fields.ts';
 
 export interface PlacedPod {
   readonly namespace: string;
@@ -38,9 +37,9 @@ export interface PlacedPod {
   /** The only Nodes that may run the pod, if its spec names them. */
   readonly pinnedTo?: readonly string[];
   /** The alternatives of its required node affinity, if it has one. */
-  readonly nodeAffinityTerms?: readonly Fields[];
+  readonly nodeAffinityTerms?: readonly Partial<LabelSelector>[];
   /** The terms of its required pod anti-affinity, if it has one. */
-  readonly antiAffinityTerms?: readonly Fields[];
+  readonly antiAffinityTerms?: readonly { readonly topologyKey: string; readonly labelSelector: LabelSelector }[];
   readonly tolerations: readonly Toleration[];
 }
 

@@ -4,7 +4,7 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { changeObject, type ObjectChange } from '../change-object.ts';
-import { map, text } from '../objects.ts';
+import { map } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
@@ -87,9 +87,9 @@ export async function suspendedBudgets(
   });
 }
 
-/** The saved limits as a merge patch, in which null removes a key. Undefined if the budget is not suspended. */
+/** The saved limits as a merge patch, in which null removes a key. Undefined if the budget has none that could be restored. */
 function savedLimits({ metadata }: LiveObject): Readonly<Record<string, unknown>> | undefined {
-  const saved = text(metadata.annotations ?? {}, SUSPENDED);
+  const saved = metadata.annotations?.[SUSPENDED];
   if (saved === undefined) return undefined;
 
   try {

@@ -1,5 +1,5 @@
 /** Nodes, and the other kinds that belong to no workload. */
-import { conditions, fields, flag, list, metadata, optionalText, text, textMap, texts, time } from './fields.ts';
+import { conditions, count, fields, flag, list, metadata, optionalText, text, textMap, texts, time } from './fields.ts';
 import { defineKind } from './kind.ts';
 
 export const NODES = defineKind('v1', 'nodes', () => ({
@@ -17,6 +17,11 @@ export const NODES = defineKind('v1', 'nodes', () => ({
   }),
 }));
 
+/** Nodes with only their images. Up to fifty of them would double the size of each Node in `NODES`. */
+export const NODE_IMAGES = defineKind('v1', 'nodes', () => ({
+  status: fields({ images: list({ names: texts, sizeBytes: count }) }),
+}));
+
 export const NAMESPACES = defineKind('v1', 'namespaces', () => ({
   metadata: metadata(),
   spec: fields({ finalizers: texts }),
@@ -25,7 +30,13 @@ export const NAMESPACES = defineKind('v1', 'namespaces', () => ({
 
 export const LEASES = defineKind('coordination.k8s.io/v1', 'leases', () => ({
   metadata: metadata(),
-  spec: fields({ holderIdentity: text, renewTime: time }),
+  spec: fields({
+    holderIdentity: text,
+    leaseDurationSeconds: count,
+    acquireTime: time,
+    renewTime: time,
+    leaseTransitions: count,
+  }),
 }));
 
 export const CERTIFICATE_REQUESTS = defineKind('certificates.k8s.io/v1', 'certificateSigningRequests', () => ({

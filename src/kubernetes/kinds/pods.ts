@@ -1,5 +1,4 @@
 /** Pods and their events. */
-import * as z from 'zod';
 import {
   anyFields,
   conditions,
@@ -7,6 +6,7 @@ import {
   fields,
   flag,
   isBeingDeleted,
+  labelSelector,
   list,
   metadata,
   optionalCount,
@@ -16,7 +16,6 @@ import {
   textMap,
   texts,
   time,
-  withDefault,
   requirements,
 } from './fields.ts';
 import { defineKind, type ObjectOf } from './kind.ts';
@@ -50,7 +49,7 @@ function podSpec() {
         requiredDuringSchedulingIgnoredDuringExecution: fields({ nodeSelectorTerms: nodeSelectorTerms() }),
       }),
       podAntiAffinity: fields({
-        requiredDuringSchedulingIgnoredDuringExecution: withDefault(z.array(z.record(z.string(), z.unknown())), []),
+        requiredDuringSchedulingIgnoredDuringExecution: list({ topologyKey: text, labelSelector: labelSelector() }),
       }),
     }),
     volumes: list({
@@ -71,6 +70,7 @@ function podStatus() {
   return fields({
     phase: text,
     hostIP: optionalText,
+    podIP: optionalText,
     reason: optionalText,
     message: text,
     conditions: conditions(),

@@ -7,6 +7,7 @@ export const VOLUMES = defineKind('v1', 'persistentVolumes', () => ({
   metadata: metadata(),
   spec: fields({
     capacity: fields({ storage: optionalText }),
+    persistentVolumeReclaimPolicy: text,
     claimRef: fields({ namespace: optionalText, name: optionalText }),
     nodeAffinity: fields({ required: fields({ nodeSelectorTerms: nodeSelectorTerms() }) }),
     local: optionalFields({ path: optionalText }),

@@ -10,6 +10,7 @@ export interface RepositoryPlace {
   readonly endpoint?: string;
 }
 
+/** Keeps all fields, since the pods of tasks are made from it. */
 export function cronJobPodSpec(job: LiveObject): Fields {
   return map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
 }

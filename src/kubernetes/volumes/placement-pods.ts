@@ -4,6 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { Fields } from '../../base/record.ts';
+import { listKind } from '../kinds/kind.ts';
+import { CLAIMS } from '../kinds/storage.ts';
 import { map, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
 import { claimAddress } from './local-path-claims.ts';
@@ -52,7 +54,7 @@ export async function createPlacementPod(
   const wanted = map(template, 'spec');
 
   // Another PVC of the same pod may tie it to a node. One that does not exist would keep it from every node.
-  const present = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims', namespace }, options);
+  const present = await listKind(server, CLAIMS, options, { namespace });
   const claims = (workload === undefined ? [own] : claimsBeside(workload, own)).filter((name) =>
     present.some(({ metadata }) => metadata.name === name),
   );

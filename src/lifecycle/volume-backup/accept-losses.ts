@@ -9,6 +9,9 @@ import {
 } from '../../backup/volumes/histories.ts';
 import { IchorError } from '../../base/errors.ts';
 import { counted } from '../../base/plural.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
 import { listLocalPathClaims } from '../../kubernetes/volumes/local-path-claims.ts';
 import {
   NO_LOSSES,
@@ -77,10 +80,8 @@ function asFailure(reason: unknown): never {
 /** The existing PVCs that have lost their files, without anybody accepting it. */
 export async function findUnacceptedLosses(known: KnownClaims): Promise<Texts> {
   const { tools, signal, backups = [] } = known;
-  const present = await serverOf(tools).list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
-  const claims = present
-    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
-    .filter((claim) => backups.some((backup) => backup.claim === claim));
+  const present = await listKind(serverOf(tools), CLAIMS, { signal });
+  const claims = present.map(namespacedName).filter((claim) => backups.some((backup) => backup.claim === claim));
 
   const lost = await Promise.all(claims.map((claim) => readUnaccepted(claim, known)));
   return [...new Set(lost.flat().map(({ claim }) => claim))].toSorted();

@@ -1,7 +1,7 @@
 /** Plans a restore of PVCs: orders its steps, and asks for its consents. */
 import { timeText } from '../../backup/names.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { map, text } from '../../kubernetes/objects.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
 import { isJob, stoppableTitles, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { dataLoss, ERASE_PVCS, type Consent } from '../core/consent/consent.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -76,9 +76,9 @@ function addBinding(draft: Draft, restored: readonly Restored[]): void {
 
     const { object } = place;
     const manifest = JSON.stringify(unboundManifest(object));
-    const volume = text(map(object, 'spec'), 'volumeName') ?? '';
-    const uid = text(object.metadata, 'uid') ?? '';
-    replaceClaim.add(draft, { ...replacing, item: claim, args: { claim, uid, manifest, volume } });
+    const { metadata, spec } = CLAIMS.parse(object);
+    const args = { claim, uid: metadata.uid, manifest, volume: spec.volumeName ?? '' };
+    replaceClaim.add(draft, { ...replacing, item: claim, args });
   }
 
   planBinding(draft, claimsOf(restored.filter(({ node }) => node === undefined)));

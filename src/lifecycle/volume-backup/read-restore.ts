@@ -1,7 +1,9 @@
 /** Reads what a restore of PVCs needs to know: their backups, their folders, and what uses them. It changes nothing. */
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { IchorError } from '../../base/errors.ts';
-import { map, text } from '../../kubernetes/objects.ts';
+import { NODES } from '../../kubernetes/kinds/cluster.ts';
+import { getKind, listKind } from '../../kubernetes/kinds/kind.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { claimAddress, listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readClaimUses, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
@@ -128,8 +130,8 @@ async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: A
 
 async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access): Promise<RestorePlace> {
   const { signal } = access;
-  const nodes = await serverOf(access).list({ apiVersion: 'v1', plural: 'nodes' }, { signal });
-  if (nodes.some(({ metadata }) => [metadata.name, metadata.labels?.['kubernetes.io/hostname']].includes(host)))
+  const nodes = await listKind(serverOf(access), NODES, { signal });
+  if (nodes.some(({ metadata }) => [metadata.name, metadata.labels['kubernetes.io/hostname']].includes(host)))
     return {
       kind: 'unusable',
       why: `its folder is on ${host}, which is not in the cluster file`,
@@ -142,17 +144,17 @@ async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access
 
 async function readUnboundPlace(claim: string, { observation }: PlanInput, access: Access): Promise<RestorePlace> {
   const { signal } = access;
-  const found = await serverOf(access).get(claimAddress(claim), { signal });
+  const found = await getKind(serverOf(access), CLAIMS, claimAddress(claim), { signal });
   const deleted = observation.stoppedWork?.claims?.[claim];
 
   if (found === undefined && deleted !== undefined)
     return { kind: 'stranded', host: 'its node', object: JSON.parse(deleted.manifest) };
   if (found === undefined) return { kind: 'absent' };
 
-  const spec = map(found, 'spec');
+  const { storageClassName, volumeName } = found.spec;
   const classes = (await access.kubernetes?.()?.storageClasses({ signal })) ?? [];
-  const provisioner = classes.find(({ name }) => name === text(spec, 'storageClassName'))?.provisioner;
-  if (text(spec, 'volumeName') !== undefined || provisioner?.includes('local-path') !== true)
+  const provisioner = classes.find(({ name }) => name === storageClassName)?.provisioner;
+  if (volumeName !== undefined || provisioner?.includes('local-path') !== true)
     return {
       kind: 'unusable',
       why: 'it is not a PVC of local-path now',

@@ -4,6 +4,9 @@ import { IchorError } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { FETCH_RESERVE_PERCENT } from '../../catalog/features/volume-backup-script.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
 import { listLiveReplicas } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { nodeIn, valueOf, type Fact } from '../../observe/facts/observation.ts';
 import { gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
@@ -157,8 +160,8 @@ async function awaitClaims({ parts, input, signal }: Run, due: readonly DueResto
     monotonic(clock) - progressAt < RETURN_MS;
     await sleep(clock, POLL_MS, signal)
   ) {
-    const present = await serverOf(tools).list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
-    const names = new Set(present.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+    const present = await listKind(serverOf(tools), CLAIMS, { signal });
+    const names = new Set(present.map(namespacedName));
     const absent = due.map(({ claim }) => claim).filter((claim) => !names.has(claim));
     if (absent.length === 0) return;
     if (absent.length >= fewest) continue;

@@ -128,7 +128,10 @@ export class KubernetesReader {
     }
   }
 
-  /** Returns the Pods of all control plane components, from the API server at that address. The result is empty if it does not answer. */
+  /**
+   * Returns the Pods of all control plane components, from the API server at that address. The result is empty if it does not answer. That
+   * hides no fault, since a Pod can only show a recovery earlier than Talos reports it.
+   */
   mirrorPods(address: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
     const pods = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system', labelSelector: 'tier=control-plane' };
     const { objects } = this.#sessionAt(address);

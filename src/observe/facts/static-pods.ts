@@ -2,8 +2,9 @@
  * Reads the control plane's static pods with their newest status. Talos asks the kubelet only every 15 s (k8s/kubelet_static_pod.go), so the
  * Pod in Kubernetes shows the end of a restart earlier. All times are by the node's clock.
  */
-import { fieldsOf, listField, textField } from '../../base/record.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
+import { conditionOf } from '../../kubernetes/kinds/fields.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Resource } from '../../talos-api/resource.ts';
 import { staticPodStatusKind, type StaticPodStatus } from '../../talos-api/resources/kubernetes.ts';
@@ -77,13 +78,8 @@ async function withLaterStatus(pod: StaticPod, report: Resource | undefined, sou
   const status = staticPodStatusKind.decode({ ...pod.wanted, spec: fieldsOf(mirror['status']) });
   // Talos drops its reports when the kubelet stops.
   const reportedMs = report?.metadata.updatedMs ?? kubeletStartedMs;
-  const isLater = Math.max(status.startedMs ?? 0, readySince(mirror)) > reportedMs;
+  const readySinceMs = conditionOf(PODS.parse(mirror), 'Ready')?.lastTransitionTime ?? 0;
+  const isLater = Math.max(status.startedMs ?? 0, readySinceMs) > reportedMs;
 
   return isLater && whyPodLags({ ...pod, status }) === undefined ? { ...pod, status } : pod;
-}
-
-function readySince(mirror: LiveObject): number {
-  const conditions = listField(fieldsOf(mirror['status']), 'conditions').map(fieldsOf);
-  const time = textField(conditions.find(({ type }) => type === 'Ready') ?? {}, 'lastTransitionTime');
-  return time === undefined ? 0 : Date.parse(time);
 }

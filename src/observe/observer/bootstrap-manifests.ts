@@ -4,6 +4,8 @@ import { compareVersions } from '../../catalog/version.ts';
 import { messageOf } from '../../base/errors.ts';
 import { findMissing, compareManifests, type ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
 import { areManifestsDue } from '../../kubernetes/due-manifests.ts';
+import { getKind } from '../../kubernetes/kinds/kind.ts';
+import { DAEMON_SETS } from '../../kubernetes/kinds/workloads.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { readBootstrapManifests, readBuiltInManifests } from '../facts/bootstrap-manifests.ts';
@@ -83,14 +85,16 @@ async function whatIsBehind(
 ): Promise<'all' | 'kube-proxy' | undefined> {
   if (compareVersions(valueOf(seen.kubernetes)?.version ?? kubernetes, kubernetes) !== 0) return 'all';
 
-  const proxy = await session.objects.get(KUBE_PROXY, { signal });
-  const spec = JSON.stringify(proxy?.['spec'] ?? {});
-  const image = /"image":"([^"]*kube-proxy[^"]*)"/.exec(spec)?.[1] ?? '';
-  const running = imageVersion(image);
+  const proxy = await getKind(session.objects, DAEMON_SETS, KUBE_PROXY, { signal });
+  const containers = proxy?.spec.template.spec?.containers ?? [];
+  const running = imageVersion(containers.find(({ image }) => image?.includes('kube-proxy'))?.image ?? '');
   if (running !== undefined && compareVersions(running, kubernetes) !== 0) return 'all';
 
   const hasDocument = seen.nodes.some(({ facts }) => valueOf(facts.configKinds)?.kinds.includes('KubeProxyConfig'));
-  return proxy !== undefined && hasDocument && !spec.includes('--config=') ? 'kube-proxy' : undefined;
+  const words = containers.flatMap(({ command, args }) => [command, args].flat());
+  const hasFlag = words.some((word) => String(word).includes('--config='));
+
+  return proxy !== undefined && hasDocument && !hasFlag ? 'kube-proxy' : undefined;
 }
 
 /** Keeps only kube-proxy, since newer images in other manifests would look like an unfinished Kubernetes upgrade. */

@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import { createExchange, readList, type Exchange } from '../../kubernetes/exchange.ts';
+import { LEASES } from '../../kubernetes/kinds/cluster.ts';
 import { leaseCalls, leaseOf, leasesPath, type LeaseServer } from '../../kubernetes/leases.ts';
-import { map, text } from '../../kubernetes/objects.ts';
+import { liveObject } from '../../kubernetes/objects.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 import type { KubernetesTransport } from '../../kubernetes/transport.ts';
 
@@ -59,8 +60,10 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
       return `${prefix}-${kind}-${readable}-${digest}`;
     },
     async leases() {
-      const { items } = await readList(exchange, leasesPath({ namespace }));
-      return new Map(items.map((item) => [text(map(item, 'metadata'), 'name') ?? '', leaseOf(item)]));
+      const { kind, items } = await readList(exchange, leasesPath({ namespace }));
+      const leases = items.map((item) => liveObject({ apiVersion: LEASES.apiVersion, kind, ...item }));
+
+      return new Map(leases.map((lease) => [lease.metadata.name, leaseOf(lease)]));
     },
   };
 }

@@ -6,7 +6,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
 import { sleep } from '../../base/system.ts';
-import { map, parse, text as textAt } from '../../kubernetes/objects.ts';
+import { SECRETS } from '../../kubernetes/kinds/config.ts';
+import { parseObject } from '../../kubernetes/objects.ts';
 import { RECORD_FIELDS, STORE_SECRET_TYPE } from '../../kubernetes/records.ts';
 import type { StoreApi } from './api.ts';
 
@@ -52,17 +53,17 @@ function secretsPath({ namespace }: StoreApi): string {
 async function readSecret(api: StoreApi, name: string): Promise<StoredText | undefined> {
   const secret = await api.exchange(
     { method: 'GET', path: `${secretsPath(api)}/${name}` },
-    { statuses: [200, 404], read: ({ status, body }) => (status === 404 ? undefined : parse(body)) },
+    { statuses: [200, 404], read: ({ status, body }) => (status === 404 ? undefined : parseObject(body)) },
   );
   if (secret === undefined) return undefined;
 
-  const metadata = map(secret, 'metadata');
+  const { metadata, data } = SECRETS.parse(secret);
   const title = `the Secret ${name} in ${api.place}`;
-  refuseNewerFormat({ v: Number(textAt(map(metadata, 'annotations'), FORMAT) ?? 1) }, title, 1);
+  refuseNewerFormat({ v: Number(metadata.annotations[FORMAT] ?? 1) }, title, 1);
 
   try {
-    const text = gunzipSync(Buffer.from(textAt(map(secret, 'data'), KEY) ?? '', 'base64')).toString();
-    return { text, resourceVersion: textAt(metadata, 'resourceVersion') ?? '' };
+    const text = gunzipSync(Buffer.from(data[KEY] ?? '', 'base64')).toString();
+    return { text, resourceVersion: secret.metadata.resourceVersion };
   } catch (cause) {
     throw new IchorError('invalid-input', `${title} is not an Ichor record`, { hint: 'Delete that Secret.', cause });
   }

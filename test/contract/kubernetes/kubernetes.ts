@@ -139,10 +139,14 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
     });
 
     test('a config map, or that there is none', async () => {
+      const head = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'local-path-config' } };
       const absent = { status: 404, body: '{"kind":"Status","message":"configmaps \\"other\\" not found"}' };
       const session = await kubernetes.session(
         new Map([
-          ['/api/v1/namespaces/local-path-storage/configmaps/local-path-config', ok({ data: { 'config.json': '{}' } })],
+          [
+            '/api/v1/namespaces/local-path-storage/configmaps/local-path-config',
+            ok({ ...head, data: { 'config.json': '{}' } }),
+          ],
           ['/api/v1/namespaces/local-path-storage/configmaps/other', absent],
         ]),
       );
@@ -243,7 +247,8 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
     });
 
     test('when the cluster was born is when `kube-system` was made', async () => {
-      const made = { metadata: { name: 'kube-system', creationTimestamp: '2026-03-01T10:00:05Z' } };
+      const metadata = { name: 'kube-system', creationTimestamp: '2026-03-01T10:00:05Z' };
+      const made = { apiVersion: 'v1', kind: 'Namespace', metadata };
       const session = await kubernetes.session(new Map([['/api/v1/namespaces/kube-system', ok(made)]]));
 
       expect(await session.bornAt()).toBe(Date.UTC(2026, 2, 1, 10, 0, 5));
@@ -257,7 +262,7 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
       const take = (version: string) => (body: string) => {
         const lease = JSON.parse(body);
         sent.push(lease);
-        return { status: 201, body: JSON.stringify({ ...lease, metadata: { resourceVersion: version } }) };
+        return { status: 201, body: JSON.stringify({ ...lease, metadata: { ...place, resourceVersion: version } }) };
       };
       const session = await kubernetes.session(
         new Map<string, KubernetesReply | ((body: string) => KubernetesReply)>([

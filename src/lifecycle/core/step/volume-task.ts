@@ -6,12 +6,14 @@ import { visibleText } from '../../../base/visible-text.ts';
 import { volumeTaskCommand, type VolumeTasks } from '../../../catalog/features/volume-backup-script.ts';
 import { backupJobName, VOLUME_BACKUP_PLACES, WAITS } from '../../../catalog/features/volume-backup.ts';
 import { placedPod } from '../../../kubernetes/drain/pods.ts';
-import { map, objects, text } from '../../../kubernetes/objects.ts';
+import { decodedData, SECRETS } from '../../../kubernetes/kinds/config.ts';
+import { getKind } from '../../../kubernetes/kinds/kind.ts';
+import { PODS, type Pod } from '../../../kubernetes/kinds/pods.ts';
+import { objects } from '../../../kubernetes/objects.ts';
 import { podStateOf } from '../../../kubernetes/pod-state.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import { cronJobPodSpec } from '../../../kubernetes/volumes/backup-jobs.ts';
 import type { StepContext } from './step-context.ts';
-import { PODS } from '../../../kubernetes/kinds/pods.ts';
 
 const { namespace } = VOLUME_BACKUP_PLACES;
 const TASK_PODS = { apiVersion: 'v1', plural: 'pods', namespace } as const;
@@ -92,9 +94,8 @@ function notInstalledText(node: string): string {
 
 /** Resolves with the reason if the pod fails. */
 async function awaitEnd(name: string, tools: TaskTools): Promise<string | undefined> {
-  const why = await awaitPod(name, tools, (live) => {
-    const state =
-      live === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(PODS.parse(live));
+  const why = await awaitPod(name, tools, (pod) => {
+    const state = pod === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(pod);
     if (state.kind === 'succeeded') return { result: undefined };
     if (state.kind === 'failed') return { result: state.why ?? 'its pod has failed without a message' };
 
@@ -108,8 +109,8 @@ async function awaitEnd(name: string, tools: TaskTools): Promise<string | undefi
 async function endPod(name: string, tools: TaskTools): Promise<string | undefined> {
   await removePod(name, tools);
 
-  return awaitPod(name, tools, (live) =>
-    live === undefined
+  return awaitPod(name, tools, (pod) =>
+    pod === undefined
       ? { result: undefined }
       : { stall: `the pod ${namespace}/${name} of an earlier run does not end` },
   );
@@ -144,7 +145,7 @@ type Verdict = { readonly result: string | undefined } | { readonly stall?: stri
 async function awaitPod(
   name: string,
   tools: TaskTools,
-  judge: (pod: LiveObject | undefined) => Verdict,
+  judge: (pod: Pod | undefined) => Verdict,
 ): Promise<string | undefined> {
   const { clock, signal } = tools;
 
@@ -162,9 +163,9 @@ async function awaitPod(
 }
 
 /** A pod on a node that has died stays Running until Kubernetes evicts it, which these pods tolerate. */
-async function readPod(name: string, tools: TaskTools): Promise<LiveObject | undefined> {
-  const pod = await serverOf(tools).get({ ...TASK_PODS, name }, { signal: tools.signal });
-  const placed = pod && placedPod(PODS.parse(pod));
+async function readPod(name: string, tools: TaskTools): Promise<Pod | undefined> {
+  const pod = await getKind(serverOf(tools), PODS, { namespace, name }, { signal: tools.signal });
+  const placed = pod && placedPod(pod);
   if (placed?.phase === 'Running' && !placed.isReady && placed.endsBy === undefined)
     throw new IchorError('unreachable', `${placed.node} no longer reports its pod as running`);
 
@@ -190,9 +191,7 @@ export async function readLivePassword(
   context: Pick<StepContext, 'kubernetes' | 'signal'>,
 ): Promise<string | undefined> {
   const { namespace, secret: name, secretKey } = VOLUME_BACKUP_PLACES;
-  const address = { apiVersion: 'v1', plural: 'secrets', namespace, name };
-  const secret = await serverOf(context).get(address, { signal: context.signal });
-  const encoded = secret && text(map(secret, 'data'), secretKey);
+  const secret = await getKind(serverOf(context), SECRETS, { namespace, name }, { signal: context.signal });
 
-  return encoded && Buffer.from(encoded, 'base64').toString();
+  return secret && decodedData(secret)[secretKey];
 }

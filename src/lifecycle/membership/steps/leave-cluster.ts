@@ -1,7 +1,8 @@
 /** Removes a departed node's etcd member and its Kubernetes Node. */
 import { IchorError } from '../../../base/errors.ts';
+import { listKind } from '../../../kubernetes/kinds/kind.ts';
+import { PODS } from '../../../kubernetes/kinds/pods.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
-import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 import { openNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { nodeIn, valueOf, type EtcdMember, type Observation } from '../../../observe/facts/observation.ts';
@@ -117,12 +118,12 @@ async function removeFromKubernetes(step: DeleteStep, { kubernetes, signal }: St
 
 /** A DaemonSet counts a deleted Node until its pod there changes. Meanwhile `status` would call the CNI not ready. */
 async function deleteDaemonPods(objects: ObjectServer, node: string, signal: AbortSignal): Promise<void> {
-  const pods = { apiVersion: 'v1', plural: 'pods' };
+  const { apiVersion, plural } = PODS;
 
-  for (const pod of await objects.list({ ...pods, fieldSelector: `spec.nodeName=${node}` }, { signal })) {
-    const { name, namespace, uid } = pod.metadata;
-    const isDaemon = listAt(pod, 'metadata', 'ownerReferences').some((owner) => textAt(owner, 'kind') === 'DaemonSet');
+  for (const { metadata } of await listKind(objects, PODS, { signal }, { fieldSelector: `spec.nodeName=${node}` })) {
+    const { name, namespace, uid, ownerReferences } = metadata;
+    const isDaemon = ownerReferences.some(({ kind }) => kind === 'DaemonSet');
 
-    if (isDaemon) await objects.remove({ ...pods, name, namespace }, uid, { signal });
+    if (isDaemon) await objects.remove({ apiVersion, plural, name, namespace }, uid, { signal });
   }
 }

@@ -2,7 +2,8 @@
  * The supporting steps of an etcd restore. They ignore disruption limits and never drain: the user has consented to a full outage, and
  * evictions would rely on data that is about to be replaced or no longer matches the running pods.
  */
-import { map, text } from '../../../kubernetes/objects.ts';
+import { SECRETS } from '../../../kubernetes/kinds/config.ts';
+import { getKind } from '../../../kubernetes/kinds/kind.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { hasReportedInBoot } from '../../../observe/facts/kubernetes.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -144,9 +145,9 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
 
       for (const id of args.ids) {
         const place = { apiVersion: 'v1', plural: 'secrets', namespace: 'kube-system', name: `bootstrap-token-${id}` };
-        const secret = await objects.get(place, { signal });
+        const secret = await getKind(objects, SECRETS, place, { signal });
         // Keep a token that has an expiry, since Talos did not create it.
-        if (secret !== undefined && text(map(secret, 'data'), 'expiration') === undefined)
+        if (secret !== undefined && secret.data['expiration'] === undefined)
           await objects.remove(place, secret.metadata.uid, { signal });
       }
 

@@ -1,6 +1,8 @@
 /** The rotation steps that act inside Kubernetes: on bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
 import { monotonic, sleep } from '../../../base/system.ts';
 import { catchCodes } from '../../../kubernetes/errors.ts';
+import { LEASES } from '../../../kubernetes/kinds/cluster.ts';
+import { listKind } from '../../../kubernetes/kinds/kind.ts';
 import { dropExtensionCas, pendingRootCa } from '../../../kubernetes/published-cas.ts';
 import type { ObjectAddress } from '../../../kubernetes/port.ts';
 import { podsNotRestarted, restartTier, TIERS } from '../../../kubernetes/restart-workloads.ts';
@@ -184,10 +186,11 @@ export const awaitKubelets = defineTask({
   async run(_, context) {
     const { clock, signal, observation } = context;
     const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).map(({ name }) => name);
-    const renewals = async (): Promise<ReadonlyMap<string, string>> => {
-      const selection = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases', namespace: 'kube-node-lease' };
-      const leases = await requireKubernetes(context).objects.list(selection, { signal });
-      return new Map(leases.map((lease) => [lease.metadata.name, textAt(lease, 'spec', 'renewTime') ?? '']));
+    const renewals = async (): Promise<ReadonlyMap<string, number>> => {
+      const { objects } = requireKubernetes(context);
+      const leases = await listKind(objects, LEASES, { signal }, { namespace: 'kube-node-lease' });
+
+      return new Map(leases.map(({ metadata, spec }) => [metadata.name, spec.renewTime]));
     };
     const before = await renewals();
     await sleep(clock, 12_000, signal);

@@ -1,6 +1,8 @@
 /** Gives PVCs a folder that a restore can fill: one that no pod has used yet, and one whose node has left the cluster. */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { monotonic, sleep, timeoutSignal } from '../../../base/system.ts';
+import { getKind } from '../../../kubernetes/kinds/kind.ts';
+import { VOLUMES } from '../../../kubernetes/kinds/storage.ts';
 import { map, objects, text } from '../../../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../../../kubernetes/port.ts';
 import { claimAddress, listClaimUsers } from '../../../kubernetes/volumes/local-path-claims.ts';
@@ -63,8 +65,8 @@ export const replaceClaim = defineStep<ReplaceStep>({
       await recreateClaims(server, options);
 
       const place = { apiVersion: 'v1', plural: 'persistentvolumes', name: args.volume };
-      const volume = args.volume === '' ? undefined : await server.get(place, options);
-      if (volume !== undefined && text(map(volume, 'spec'), 'persistentVolumeReclaimPolicy') !== 'Retain')
+      const volume = args.volume === '' ? undefined : await getKind(server, VOLUMES, place, options);
+      if (volume !== undefined && volume.spec.persistentVolumeReclaimPolicy !== 'Retain')
         await server.remove(place, volume.metadata.uid, options);
 
       return { kind: 'accepted', evidence: `${args.claim} is new` };
