@@ -24,6 +24,8 @@ export interface Condition {
   readonly nodes?: readonly string[];
   /** Why the condition is not met on each of `nodes`. Where it is absent, `message` says why. */
   readonly reasons?: Readonly<Record<string, string>>;
+  /** The id of Talos' diagnostic, for each node whose reason is one. */
+  readonly diagnostics?: Readonly<Record<string, string>>;
   /** Those of `nodes` that answer, and on which the check could not read what it needs. */
   readonly unreadNodes?: readonly string[];
   /** The check could not read what it needs from Kubernetes. A run keeps waiting for it, and its result is unknown. */

@@ -46,7 +46,7 @@ export const noDiagnostics: HealthCheck = {
           `${answers.length} of ${answers.length} nodes`,
           answers.map(({ node }) => `${node.spec.name}: OK`),
         )
-      : { ...verdictOf(first, found, evidence), nodes, reasons: firstProblems(found), ...unreadNodesOf(answers) };
+      : { ...verdictOf(first, found, evidence), nodes, ...firstProblems(found), ...unreadNodesOf(answers) };
   },
 };
 
@@ -69,8 +69,15 @@ interface ReportedProblem {
   readonly problem: NodeProblem;
 }
 
-function firstProblems(found: readonly ReportedProblem[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(found.toReversed().map(({ node, problem }) => [node, problem.message]));
+/** Describes the first problem of each node. */
+function firstProblems(found: readonly ReportedProblem[]): Pick<Verdict, 'reasons' | 'diagnostics'> {
+  const firsts = [...new Map(found.toReversed().map(({ node, problem }) => [node, problem]))];
+  const diagnostics = firsts.flatMap(([node, { kind, id }]) => (kind === 'diagnostic' && id ? [[node, id]] : []));
+
+  return {
+    reasons: Object.fromEntries(firsts.map(([node, { message }]) => [node, message])),
+    ...(diagnostics.length > 0 && { diagnostics: Object.fromEntries(diagnostics) }),
+  };
 }
 
 /** Reports each cause once, with all affected nodes. A label problem does not fail a run, and runs do not wait for an etcd alarm to clear. */

@@ -98,9 +98,9 @@ export function isTrafficTest(test: string): boolean {
   return !['start', 'schedule', 'log', 'pull'].includes(test.split(':')[0] ?? '');
 }
 
-/** True for a failure between two pods, given as `what`. */
-export function isPathFault({ what }: Pick<ProbeFault, 'what'>): boolean {
-  return ['pod', 'large'].some((test) => what.startsWith(describeTest(test)));
+/** True for a test between two pods. */
+export function isPathTest(test: string): boolean {
+  return ['pod', 'large'].includes(test.split(':')[0] ?? '');
 }
 
 /** Says what pods cannot do if this test fails. */

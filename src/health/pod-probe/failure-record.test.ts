@@ -15,3 +15,10 @@ test.each<[string, ProbeResult, boolean]>([
 ])('after a test that %s, the failure stays: %s', (_, result, stays) => {
   expect(stillFailing(RECORDED, [result])).toEqual(stays ? RECORDED : []);
 });
+
+test('a failure is recognised by its test, whatever its wording', () => {
+  const recorded = [{ node: 'w-1', test: 'dns', what: 'resolve a name' }];
+
+  expect(stillFailing(recorded, [tested('w-1', 'dns')])).toEqual(recorded);
+  expect(stillFailing(recorded, [tested('w-1', 'upstream')])).toEqual([]);
+});

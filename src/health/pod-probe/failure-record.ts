@@ -6,11 +6,13 @@ import * as z from 'zod';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../kubernetes/records.ts';
 import type { ProbeResult } from '../object-evidence.ts';
-import { describeTest, isPathFault, type ProbeFault } from './comparison.ts';
+import { describeTest, isPathTest, type ProbeFault } from './comparison.ts';
 
 /** What pods on a Node could not do. */
 export interface FailedTest {
   readonly node: string;
+  /** As in a `ProbeFault`. The records of earlier releases lack it. */
+  readonly test?: string;
   readonly what: string;
   /** No change is known to have caused it: it had failed before the run too, or the doctor has found it. */
   readonly isOld?: boolean;
@@ -24,7 +26,13 @@ const KEY = 'failed.json';
 const EDITS_KEY = 'edits.json';
 const MARK_DIGITS = 12;
 const FAILED_TESTS = z.array(
-  z.object({ node: z.string(), what: z.string(), isOld: z.boolean().optional(), suspects: z.string().optional() }),
+  z.object({
+    node: z.string(),
+    test: z.string().optional(),
+    what: z.string(),
+    isOld: z.boolean().optional(),
+    suspects: z.string().optional(),
+  }),
 );
 const TIMEOUT_MS = 10_000;
 
@@ -37,8 +45,11 @@ export function isEditOf(edit: string, place: string): boolean {
   return edit.startsWith(editMark(place, ''));
 }
 
+/** A failure without a `test` is known only by its wording. */
 export function isSameTest(one: FailedTest, other: FailedTest): boolean {
-  return one.node === other.node && one.what === other.what;
+  const key = one.test === undefined || other.test === undefined ? 'what' : 'test';
+
+  return one.node === other.node && one[key] === other[key];
 }
 
 export async function readFailedTests(objects: ObjectServer, signal?: AbortSignal): Promise<readonly FailedTest[]> {
@@ -58,7 +69,9 @@ export async function recordFailedTests(
   const options = { signal, timeoutMs: TIMEOUT_MS };
   if (tests.length === 0) return removeRecord(objects, RECORDS.probeFailure, options);
 
-  const text = JSON.stringify(tests.map(({ node, what, isOld, suspects }) => ({ node, what, isOld, suspects })));
+  const text = JSON.stringify(
+    tests.map(({ node, test, what, isOld, suspects }) => ({ node, test, what, isOld, suspects })),
+  );
   const edits = JSON.stringify([...new Set(tests.flatMap((test) => test.edits ?? []))]);
 
   return putRecord(objects, RECORDS.probeFailure, { data: { [KEY]: text, [EDITS_KEY]: edits } }, options);
@@ -88,7 +101,7 @@ export async function forgetPassedTests(
 ): Promise<void> {
   const recorded = await readFailedTests(objects, signal);
   const failing = stillFailing(recorded, results);
-  const remaining = recorded.filter((test) => failing.includes(test) || (isOnlyForPods && !isPathFault(test)));
+  const remaining = recorded.filter((one) => failing.includes(one) || (isOnlyForPods && !isPathTest(one.test ?? '')));
 
   if (remaining.length < recorded.length) await recordFailedTests(objects, remaining, signal);
 }
@@ -96,7 +109,9 @@ export async function forgetPassedTests(
 export function stillFailing(recorded: readonly FailedTest[], results: readonly ProbeResult[]): readonly FailedTest[] {
   const tested = new Set(results.flatMap(({ kind, node }) => (kind === 'tested' ? node : [])));
   const faults = results.flatMap((result) =>
-    result.kind === 'tested' ? result.failed.map((test) => ({ node: result.node, what: describeTest(test) })) : [],
+    result.kind === 'tested'
+      ? result.failed.map((test) => ({ node: result.node, test, what: describeTest(test) }))
+      : [],
   );
 
   return recorded.filter((test) => !tested.has(test.node) || faults.some((fault) => isSameTest(fault, test)));

@@ -142,7 +142,10 @@ export class StatusReader {
     return runCausesOf({ ...evidence, pending: await this.#pendingEdits(known ?? seen, false, signal) });
   }
 
-  /** Runs these checks once, and emits nothing. `seen` tells the names of the Nodes. */
+  /**
+   * Runs these checks once, and emits nothing. `seen` tells the names of the Nodes. If a result comes from a diagnostic of Talos, its
+   * `subject` is that diagnostic's id.
+   */
   async results(only: ReadonlySet<string>, seen: Observation, signal: AbortSignal): Promise<readonly HealthResult[]> {
     const { conditions } = await this.#check({ patienceMs: 0, only, onChange() {} }, signal);
     const nodes = this.#deps.cluster.nodes.map(({ name, role }) => ({
@@ -151,7 +154,11 @@ export class StatusReader {
       isControlPlane: role === 'controlplane',
     }));
 
-    return resultsOfChecks(conditions, nodes);
+    return resultsOfChecks(conditions, nodes).map((result) => {
+      const subject = conditions.find(({ name }) => name === result.id)?.diagnostics?.[result.node ?? ''];
+
+      return subject === undefined ? result : { ...result, subject };
+    });
   }
 
   /** Diagnoses a failed pod probe from all of the doctor's evidence. */

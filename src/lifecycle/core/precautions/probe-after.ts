@@ -146,7 +146,7 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
 
   // The checks come second, so that they see what the pods have made a node notice.
   const regressed = memory.checks === undefined ? [] : regressions(memory.checks, await readChecks(context));
-  const worse = regressed.filter(({ why }) => !awaitsApprover(why, args));
+  const worse = regressed.filter(({ subject }) => !(subject === 'kubelet-csr' && mayGetApprover(args)));
   const own = worse.filter(({ node }) => node === undefined || machines.includes(node));
   const changed = [...machines, ...nodes];
 
@@ -195,13 +195,14 @@ function stuckMsOf(tries: ProbeTries | undefined, { clock }: StepContext): numbe
 }
 
 /** A later step may install what approves the kubelet's certificate, as the add-on of metrics-server does. */
-function awaitsApprover(why: string, { skipsTraffic }: ProbeArguments): boolean {
-  return skipsTraffic === true && [NO_SERVING_CERTIFICATE, 'CSR is not approved'].some((text) => why.includes(text));
+function mayGetApprover({ skipsTraffic }: ProbeArguments): boolean {
+  return skipsTraffic === true;
 }
 
+/** A fault's `why` is the error of the API server, the kubelet or containerd, which give no codes. */
 function isExpected({ test, why = '' }: ProbeFault, args: ProbeArguments): boolean {
   const { skipsTraffic, spares = [] } = args;
-  if (awaitsApprover(why, args)) return false;
+  if (why.includes(NO_SERVING_CERTIFICATE) && mayGetApprover(args)) return false;
 
   if (test.startsWith('pull:'))
     return !spares.some(
