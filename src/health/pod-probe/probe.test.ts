@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
+import { IchorError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../../kubernetes/port.ts';
 import { peersOf, runProbe } from './probe.ts';
@@ -15,7 +16,11 @@ function scheduled(object: Manifest): Manifest {
 }
 
 /** Probes two nodes against a fake object store, which starts with an expired probe and a running probe. `statusOf` sets each object's status. */
-async function probeWith(statusOf: (object: Manifest) => object, { signal } = new AbortController()) {
+async function probeWith(
+  statusOf: (object: Manifest) => object,
+  { signal } = new AbortController(),
+  calls: Partial<ObjectServer> = {},
+) {
   let now = 3_600_000;
   const clock: Clock = {
     now: () => now,
@@ -42,6 +47,7 @@ async function probeWith(statusOf: (object: Manifest) => object, { signal } = ne
     }),
     list: async ({ plural }) => [...stored.values()].filter(({ metadata }) => metadata.uid.startsWith(plural)),
     remove: async (_, uid) => void stored.delete(uid),
+    ...calls,
   };
   const results = await runProbe({
     name: 'p',
@@ -74,6 +80,13 @@ test.each([
   expect(results).toContainEqual(expect.objectContaining({ node: 'b', ...result }));
   expect(results).toContainEqual(expect.objectContaining({ node: 'a', failed: [] }));
   expect(left).toEqual(['pods/running']);
+});
+
+test('a read that is refused blames no node', async () => {
+  const list = () => Promise.reject(new IchorError('permission-denied', 'events is forbidden'));
+  const { results } = await probeWith(usual, undefined, { list });
+
+  expect(results).toMatchObject(['a', 'b'].map((node) => ({ node, kind: 'untested', open: 'unread' })));
 });
 
 test('an aborted probe cleans up', async () => {

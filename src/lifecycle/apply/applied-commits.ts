@@ -186,7 +186,10 @@ async function readEntriesForPlan({ parts, input, steps, signal }: Round): Promi
   });
 }
 
-/** The edits whose pod test is failing. Unlike an entry's `failed`, they are also known if their run was killed. */
+/**
+ * The edits whose pod test is failing. Unlike an entry's `failed`, they are also known if their run was killed. They only excuse conflicts,
+ * so a failed read lets no change through.
+ */
 async function readFailedEdits({ parts, signal }: Round): Promise<readonly string[]> {
   const server = parts.tools.kubernetes?.()?.objects;
   const tests = server && (await readFailedTests(server, signal).catch(() => void signal.throwIfAborted()));

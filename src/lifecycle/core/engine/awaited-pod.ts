@@ -52,6 +52,8 @@ export class AwaitedPod {
     if (workload === undefined || server === undefined || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#note;
 
     this.#askedAt = now;
+
+    // The note only explains a wait, which goes on without it.
     const pod = await unreadyPodOf(server, workload, { signal }).catch(() => undefined);
     const line = pod && seen && (await this.#lastLogLine(pod, seen, signal).catch(() => undefined));
     signal.throwIfAborted();

@@ -238,6 +238,7 @@ export class NodeClearing {
         'detail',
       );
 
+    // If this read fails, the ended pods only stay listed.
     this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
     if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
     return false;

@@ -69,6 +69,7 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
 
     await putRecord(session.objects, RECORDS.applied, { data }, { signal });
   } catch {
+    // A record that was not read is not overwritten, and the next run brings it up to date.
     signal.throwIfAborted();
   }
 }

@@ -61,7 +61,7 @@ async function release(nodes: Texts, { kubernetes, clock, report, signal }: Step
   return warning;
 }
 
-/** False if the API does not tell at once. */
+/** False if Kubernetes is down. True if only this read fails, so that the step tries again, and warns if it cannot tell either. */
 export async function usesNetworkVolumes(
   { kubernetes }: StepTools,
   observation: Observation,
@@ -70,7 +70,9 @@ export async function usesNetworkVolumes(
   const server = kubernetes?.()?.objects;
   const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).filter(({ ready }) => ready).map(({ name }) => name);
   if (server === undefined || nodes.length === 0) return false;
+
   const use = await readVolumeUse(server, nodes, { signal, timeoutMs: CALLS_MS }).catch(() => undefined);
   signal.throwIfAborted();
-  return use !== undefined && use.pods.length > 0;
+
+  return use === undefined || use.pods.length > 0;
 }
