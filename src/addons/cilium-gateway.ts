@@ -4,13 +4,14 @@
  */
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { isAtLeastMinor, minorOf, tryParseVersion } from '../catalog/version.ts';
-import { map, number, objects, text } from '../kubernetes/objects.ts';
-import type { LiveObject, ObjectServer } from '../kubernetes/port.ts';
+import { GATEWAY_CLASSES } from '../kubernetes/kinds/gateways.ts';
+import { listKind } from '../kubernetes/kinds/kind.ts';
+import { currentCondition } from '../kubernetes/kinds/reported.ts';
+import type { ObjectServer } from '../kubernetes/port.ts';
 import type { LiveAddon } from './live-addon.ts';
 import type { Recipe } from './recipe.ts';
 
 const GROUP = 'gateway.networking.k8s.io';
-const CLASSES = { apiVersion: `${GROUP}/v1`, plural: 'gatewayclasses' };
 const CORE_KINDS = ['v1/GatewayClass', 'v1/Gateway', 'v1/HTTPRoute', 'v1/GRPCRoute'];
 
 /** The kinds that the operator requires (cilium/cilium operator/pkg/gateway-api), newest minor first. */
@@ -75,19 +76,12 @@ export async function acceptedClasses(
 ): Promise<readonly string[]> {
   const gatewayApi = fieldsOf(source?.kind === 'chart' ? source.values['gatewayAPI'] : undefined);
   const dropsOwn = String(fieldsOf(gatewayApi['gatewayClass'])['create']) === 'false';
-  return (await server.list(CLASSES, { signal }))
-    .filter((one) => text(map(one, 'spec'), 'controllerName') === 'io.cilium/gateway-controller' && isAccepted(one))
-    .filter(({ metadata }) => !dropsOwn || metadata.annotations?.['meta.helm.sh/release-name'] === undefined)
-    .map(({ metadata }) => metadata.name);
-}
 
-/** A condition from before the last change of the class does not count. */
-function isAccepted(gatewayClass: LiveObject): boolean {
-  const generation = number(map(gatewayClass, 'metadata'), 'generation');
-  return objects(map(gatewayClass, 'status')['conditions']).some(
-    ({ type, status, observedGeneration = generation }) =>
-      type === 'Accepted' && status === 'True' && observedGeneration === generation,
-  );
+  return (await listKind(server, GATEWAY_CLASSES, { signal }))
+    .filter(({ spec }) => spec.controllerName === 'io.cilium/gateway-controller')
+    .filter((one) => currentCondition(one, 'Accepted')?.status === 'True')
+    .filter(({ metadata }) => !dropsOwn || metadata.annotations['meta.helm.sh/release-name'] === undefined)
+    .map(({ metadata }) => metadata.name);
 }
 
 function isEnabledIn(values: Fields): boolean {

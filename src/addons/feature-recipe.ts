@@ -3,7 +3,7 @@ import type { FeatureAddon, FeatureChart, FeatureProof, AddonInstallOptions } fr
 import type { FeatureDocument } from '../catalog/features/feature.ts';
 import type { Proof } from '../kubernetes/addons/proof.ts';
 import { testPod } from '../kubernetes/addons/test-pod.ts';
-import { map, objects as listOf, text } from '../kubernetes/objects.ts';
+import { PODS } from '../kubernetes/kinds/pods.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
 import { IchorError } from '../base/errors.ts';
 import { fieldsOf, isRecord } from '../base/record.ts';
@@ -170,12 +170,12 @@ function proofOnEachNode(
 }
 
 /** The messages that the pods wrote to /dev/termination-log. */
-function terminationMessages(pods: readonly LiveObject[]): readonly string[] {
-  return pods.flatMap((pod) =>
-    listOf(map(pod, 'status')['containerStatuses']).flatMap(
-      (container) => text(map(map(container, 'state'), 'terminated'), 'message')?.trim() || [],
-    ),
-  );
+function terminationMessages(objects: readonly LiveObject[]): readonly string[] {
+  return objects
+    .filter(({ kind }) => kind === 'Pod')
+    .flatMap((pod) =>
+      PODS.parse(pod).status.containerStatuses.flatMap(({ state }) => state.terminated?.message?.trim() || []),
+    );
 }
 
 function testPodOverrides(

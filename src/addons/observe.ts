@@ -22,7 +22,7 @@ import {
   type ConfigReader,
 } from '../kubernetes/addons/stale-pods.ts';
 import { unreadyLines } from '../kubernetes/addons/state.ts';
-import { texts } from '../kubernetes/objects.ts';
+import { SECRETS } from '../kubernetes/kinds/config.ts';
 import type { ObjectServer, FieldConflict } from '../kubernetes/port.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 import { type Recipe, runsNoPods } from './recipe.ts';
@@ -237,7 +237,7 @@ async function compareExtras(
     if (live === undefined) continue;
 
     const name = objectText(reference);
-    const present = texts(live, 'data');
+    const present = SECRETS.parse(live).data;
     const keys = Object.keys(data).filter(
       (key) => present[key] !== data[key] && (isRefused || !isSameLogin(secret, key, present[key], data[key])),
     );

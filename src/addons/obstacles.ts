@@ -12,7 +12,7 @@ import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 const IMMUTABLE = /immutable|are forbidden|cannot change|may not change/;
 
-/** Finds changes to immutable fields by server-side dry runs. Other errors are ignored, since a CRD may be about to change. */
+/** Finds changes to immutable fields by server-side dry runs. Other errors are left to the real change, since a CRD may be about to change. */
 export async function immutableChanges(
   server: ObjectServer,
   wanted: readonly AddonObject[],

@@ -14,7 +14,8 @@ import {
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
 import { objectKey, referenceOf } from '../kubernetes/addons/manifests.ts';
 import type { AddonObservation } from '../kubernetes/addons/observe.ts';
-import { unreadyLines } from '../kubernetes/addons/state.ts';
+import { unsyncedLines } from '../kubernetes/addons/state.ts';
+import { parseGitOpsObject } from '../kubernetes/kinds/gitops.ts';
 import { texts } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../kubernetes/port.ts';
 import { isOwnObject, type LiveAddon } from './live-addon.ts';
@@ -39,12 +40,14 @@ export async function observeRoot(
     (one) => dependsOnRepository(one) && !own.some((live) => keyOf(live) === keyOf(one)),
   );
   const found = await Promise.all(others.map((one) => kinds.find(referenceOf(one), { signal })));
-  const all = await withResourceHealth(server, [...own, ...found.flatMap(({ live }) => live ?? [])], signal);
-  const unsynced = unreadyLines(all);
-  if (addon.inventory?.isSyncDue === true)
-    return { unsynced, awaited: unreadyLines(all.filter((one) => !hasNothingToApply(one))) };
+  const roots = [...own, ...found.flatMap(({ live }) => live ?? [])].map(parseGitOpsObject);
 
-  return { unsynced, awaited: firstSyncOf(all).hasSynced ? [] : unreadyLines(all.slice(0, own.length)) };
+  const all = await withResourceHealth(server, roots, signal);
+  const unsynced = unsyncedLines(all);
+  if (addon.inventory?.isSyncDue === true)
+    return { unsynced, awaited: unsyncedLines(all.filter((one) => !hasNothingToApply(one))) };
+
+  return { unsynced, awaited: firstSyncOf(all).hasSynced ? [] : unsyncedLines(all.slice(0, own.length)) };
 }
 
 /** Adds the roots that a release of the bootstrap chain has brought. */

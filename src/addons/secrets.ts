@@ -1,7 +1,7 @@
 /** Builds an add-on's Secrets from the current values of the secret references in the cluster file. */
 import { IchorError } from '../base/errors.ts';
 import { isRecord } from '../base/record.ts';
-import { texts } from '../kubernetes/objects.ts';
+import { SECRETS } from '../kubernetes/kinds/config.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
 import type { SecretReference } from '../spec/model.ts';
 import { parseSecretReference } from '../spec/secret-reference.ts';
@@ -43,7 +43,7 @@ export async function secretToApply(
   live: LiveObject | undefined,
   sources: AddonSources,
 ): Promise<Manifest> {
-  const present = texts(live ?? {}, 'data');
+  const present = live === undefined ? {} : SECRETS.parse(live).data;
   const text = { ...secret.text, ...secret.fromEnvironment?.(sources.env ?? {}) };
   const content = await contentOf({ ...secret, text }, (reference) => sources.secret(reference));
   const data = { ...content.data, ...keptValues(secret, present, sources) };
@@ -97,6 +97,7 @@ export function isSameLogin({ references }: SecretRecipe, key: string, live = ''
     );
     return toBase64(JSON.stringify(bare)) === wanted;
   } catch {
+    // A value that is not JSON differs from the wanted one.
     return false;
   }
 }

@@ -1,8 +1,8 @@
 /** Makes Flux or Argo CD fetch at once. Neither watches its Secrets or the Git server, so its status would still describe the last attempt. */
 import { pollUntil } from '../base/poll.ts';
 import { monotonic, type Clock } from '../base/system.ts';
-import { map } from '../kubernetes/objects.ts';
 import type { FoundObject } from '../kubernetes/addons/kinds.ts';
+import { parseGitOpsObject } from '../kubernetes/kinds/gitops.ts';
 import type { LiveObject, ObjectAddress, ObjectServer } from '../kubernetes/port.ts';
 import { isSuspended } from '../kubernetes/addons/state.ts';
 
@@ -49,7 +49,7 @@ export async function requestSync(
 ): Promise<readonly ObjectAddress[]> {
   const asked: ObjectAddress[] = [];
   for (const { address, live } of objects) {
-    if (address === undefined || live === undefined || isSuspended(live)) continue;
+    if (address === undefined || live === undefined || isSuspended(parseGitOpsObject(live))) continue;
     const key = live.kind === 'ApplicationSet' ? SET_REQUEST : FLUX_REQUEST;
     const annotations = live.kind === 'Application' ? { [ARGO_REQUEST]: 'hard' } : { [key]: mark };
     await server.merge(address, { metadata: { annotations } }, { signal });
@@ -60,8 +60,11 @@ export async function requestSync(
 }
 
 function isRequestHandled(live: LiveObject | undefined, mark: string): boolean {
-  if (live === undefined || live.kind === 'Application')
-    return live?.metadata.annotations?.[ARGO_REQUEST] === undefined;
-  if (live.kind === 'ApplicationSet') return live.metadata.annotations?.[SET_REQUEST] === undefined;
-  return map(live, 'status')['lastHandledReconcileAt'] === mark;
+  if (live === undefined) return true;
+
+  const { kind, metadata, status } = parseGitOpsObject(live);
+  if (kind === 'Application') return metadata.annotations[ARGO_REQUEST] === undefined;
+  if (kind === 'ApplicationSet') return metadata.annotations[SET_REQUEST] === undefined;
+
+  return status.lastHandledReconcileAt === mark;
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadSound, SOUND } from '../../test/support/cluster-file.ts';
+import { parseGitOpsObject } from '../kubernetes/kinds/gitops.ts';
 import type { LiveObject } from '../kubernetes/port.ts';
 import { fetchAdvice, fetchRemedy } from './fetch-advice.ts';
 import { remedyText } from './remedy.ts';
@@ -42,7 +43,7 @@ test.each<[RegExp, string, LiveObject]>([
     `${SOUND}gitops: { ${live.kind === 'Application' ? 'argocd' : 'flux'}: { ${keys} } }\n`,
   );
 
-  const advice = fetchAdvice(cluster, live);
+  const advice = fetchAdvice(cluster, parseGitOpsObject(live));
 
   expect(advice === undefined ? 'none' : remedyText(fetchRemedy(advice))).toMatch(said);
 });

@@ -2,8 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import { fetchFailureOf } from '../kubernetes/addons/fetch-failure.ts';
 import type { FetchAdvice } from '../kubernetes/addons/sync-state.ts';
-import { map, text } from '../kubernetes/objects.ts';
-import type { LiveObject } from '../kubernetes/port.ts';
+import type { GitOpsObject } from '../kubernetes/kinds/gitops.ts';
 import { describeReference } from '../secrets/reference.ts';
 import { FLUX_SECRETS_FILE, gitOpsOf, PUBLIC_KEY_FILE, type RepositoryCredentials } from '../spec/gitops.ts';
 import { keyscanArguments } from '../spec/known-hosts.ts';
@@ -11,15 +10,15 @@ import type { Cluster, SecretReference } from '../spec/model.ts';
 import { isSameRepository, pagesOf, repositoryAt, type RepositoryUrl } from '../spec/repository-url.ts';
 import { conditional, type Remedy } from './remedy.ts';
 
-export function fetchAdvice(cluster: Cluster, live: LiveObject): FetchAdvice | undefined {
-  const failure = fetchFailureOf(live);
+export function fetchAdvice(cluster: Cluster, source: GitOpsObject): FetchAdvice | undefined {
+  const failure = fetchFailureOf(source);
   const repository = failure && repositoryAt(failure.url);
   if (failure === undefined || repository === undefined) return undefined;
 
   const { url, host, protocol } = repository;
   if (failure.cause === 'branch') return { text: `Push the branch to ${url}, or correct the revision to sync.` };
 
-  const { place, credentials: { sshKey, password } = {} } = loginOf(cluster, live, repository);
+  const { place, credentials: { sshKey, password } = {} } = loginOf(cluster, source, repository);
   if (failure.cause === 'host-key')
     return {
       text: `Check the keys that \`ssh-keyscan ${keyscanArguments(repository).join(' ')}\` prints against the server's own, and make them the known hosts in ${place}.`,
@@ -33,11 +32,11 @@ export function fetchAdvice(cluster: Cluster, live: LiveObject): FetchAdvice | u
     };
   }
 
-  const source = password === undefined ? '' : `, from ${describeReference(password)}`;
+  const origin = password === undefined ? '' : `, from ${describeReference(password)}`;
   const permission = host === 'github.com' ? ' A fine-grained token needs the permission "Contents: read".' : '';
 
   return {
-    text: `Check that ${url} exists. A valid token that may read it must be in ${place}${source}.${permission}`,
+    text: `Check that ${url} exists. A valid token that may read it must be in ${place}${origin}.${permission}`,
     store: password?.kind === 'sops' ? { file: password.path, key: password.key } : undefined,
   };
 }
@@ -57,15 +56,15 @@ interface Login {
   readonly credentials?: RepositoryCredentials;
 }
 
-function loginOf(cluster: Cluster, live: LiveObject, repository: RepositoryUrl): Login {
-  const tool = live.kind.startsWith('Application') ? 'argocd' : 'flux';
+function loginOf(cluster: Cluster, source: GitOpsObject, repository: RepositoryUrl): Login {
+  const tool = source.kind.startsWith('Application') ? 'argocd' : 'flux';
   const wants = gitOpsOf(cluster)[tool];
   const place = `\`gitops.${tool}.credentials\``;
-  const secret = text(map(map(live, 'spec'), 'secretRef'), 'name');
+  const secret = source.kind === 'GitRepository' ? source.spec.secretRef.name : undefined;
   const isOfFile = isSameRepository(repository, wants?.repo ?? '');
   if (isOfFile && wants?.credentials !== undefined && (tool === 'argocd' || secret === 'flux-system'))
     return { place, credentials: wants.credentials };
-  if (secret !== undefined) return { place: `the Secret ${live.metadata.namespace}/${secret}` };
+  if (secret !== undefined) return { place: `the Secret ${source.metadata.namespace}/${secret}` };
   if (isOfFile && cluster.bootstrap === undefined && wants?.credentials === undefined) return { place };
 
   return { place: tool === 'flux' ? 'a Secret that its `spec.secretRef` names' : "Argo CD's repository settings" };

@@ -1,6 +1,5 @@
 /** The objects of Talos' flannel, and the record of a migration away from it. */
 import { ownerOf } from './addons/owner.ts';
-import { map, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
 import { getRecord, putRecord, RECORDS } from './records.ts';
 
@@ -54,7 +53,7 @@ export async function readMigration(
 ): Promise<CniInstaller | undefined> {
   const record = await getRecord(server, RECORDS.cniMigration, options);
   if (record === undefined) return undefined;
-  return text(map(record, 'data'), 'installer') === 'ichor' ? 'ichor' : 'user';
+  return record.data['installer'] === 'ichor' ? 'ichor' : 'user';
 }
 
 export function noteMigration(

@@ -2,6 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../base/errors.ts';
 import type { Fields } from '../base/record.ts';
+import { decodedData, SECRETS } from './kinds/config.ts';
 import { map, number, parse, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, Manifest, NamespacedName, ObjectServer } from './port.ts';
 
@@ -24,7 +25,8 @@ export interface HelmRelease {
   readonly secret: LiveObject;
 }
 
-const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
+/** A release keeps its raw Secret, since a move to another namespace copies all of it. */
+const RAW_SECRETS = { apiVersion: SECRETS.apiVersion, plural: SECRETS.plural };
 /** The label selector for Helm's release Secrets. It skips superseded revisions, since each Secret holds a whole chart. */
 const CURRENT =
   'owner=helm,status in (deployed,failed,pending-install,pending-upgrade,pending-rollback,uninstalling,uninstalled)';
@@ -36,7 +38,7 @@ export async function readHelmHistory(
   { namespace, name }: NamespacedName,
   options?: KubernetesCallOptions,
 ): Promise<readonly HelmRelease[]> {
-  return decodeAll(await server.list({ ...SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));
+  return decodeAll(await server.list({ ...RAW_SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));
 }
 
 /** Reads one revision, also a superseded one. Undefined if Helm no longer keeps it. */
@@ -45,7 +47,10 @@ export async function readHelmRevision(
   { namespace, name, revision }: NamespacedName & { readonly revision: number },
   options?: KubernetesCallOptions,
 ): Promise<HelmRelease | undefined> {
-  const secret = await server.get({ ...SECRETS, namespace, name: `sh.helm.release.v1.${name}.v${revision}` }, options);
+  const secret = await server.get(
+    { ...RAW_SECRETS, namespace, name: `sh.helm.release.v1.${name}.v${revision}` },
+    options,
+  );
 
   return secret && decode(secret);
 }
@@ -81,7 +86,7 @@ function decode(secret: LiveObject): HelmRelease {
 /** Decodes a release record, which is gzipped and base64-encoded twice: by Helm, and as Secret data. */
 function unpack(secret: LiveObject): Fields {
   try {
-    const packed = Buffer.from(text(map(secret, 'data'), 'release') ?? '', 'base64').toString();
+    const { release: packed = '' } = decodedData(SECRETS.parse(secret));
     return parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_RECORD_BYTES }).toString());
   } catch {
     const { namespace, name } = secret.metadata;

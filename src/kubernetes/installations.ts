@@ -1,7 +1,11 @@
 /** Lists a cluster's top-level installations, leaving out objects created by GitOps or an operator. */
 import { ownerOf, type Owner } from './addons/owner.ts';
-import { map, objects, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import { APPLICATIONS, sourcesIn } from './kinds/argocd.ts';
+import { namespacedName, titleOf } from './kinds/fields.ts';
+import { GIT_REPOSITORIES, KUSTOMIZATIONS, type FluxReference, type FluxSource } from './kinds/flux.ts';
+import type { Kind } from './kinds/kind.ts';
+import { objects } from './objects.ts';
+import type { KubernetesCallOptions, LiveObject, Manifest, ObjectServer } from './port.ts';
 
 export interface Installation {
   readonly object: LiveObject;
@@ -35,9 +39,19 @@ export async function kindLister(server: ObjectServer, options?: KubernetesCallO
   };
 }
 
+/** Lists a declared kind, also from an older release that serves it in another version. */
+export async function listInAnyVersion<T>(
+  list: ListKind,
+  { apiVersion, plural, parse }: Kind<T>,
+): Promise<readonly T[]> {
+  const [group = ''] = apiVersion.split('/');
+
+  return (await list(group, plural)).map((object) => parse(object));
+}
+
 export async function listInstallations(list: ListKind): Promise<readonly Installation[]> {
   const all = (await Promise.all(KINDS.map(([group, plural]) => list(group, plural)))).flat();
-  const repositories = await list('source.toolkit.fluxcd.io', 'gitrepositories');
+  const repositories = await listInAnyVersion(list, GIT_REPOSITORIES);
   const parentOf = (object: LiveObject): LiveObject | undefined => deployerOf(object, all);
 
   // A top-level installation may deploy itself, directly or through one of its children, so allow for cycles.
@@ -58,7 +72,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
 }
 
 /** Finds the Application, Kustomization or HelmRelease that deploys an object. */
-export function deployerOf(object: LiveObject, candidates: readonly LiveObject[]): LiveObject | undefined {
+export function deployerOf<T extends Manifest>(object: Manifest, candidates: readonly T[]): T | undefined {
   const owner = ownerOf(object, { isMarkEnough: true });
   if (owner.kind === 'flux')
     return candidates.find((one) => one.kind === owner.by && namespacedName(one) === owner.name);
@@ -71,39 +85,33 @@ export function deployerOf(object: LiveObject, candidates: readonly LiveObject[]
 }
 
 /** Finds what a `sourceRef` or `chartRef` of a Flux object refers to. */
-export function resolveFluxReference(
-  reference: Readonly<Record<string, unknown>>,
-  from: LiveObject,
-  candidates: readonly LiveObject[],
-): LiveObject | undefined {
-  const place = `${text(reference, 'namespace') ?? from.metadata.namespace}/${text(reference, 'name')}`;
-  return candidates.find((one) => one.kind === reference['kind'] && namespacedName(one) === place);
+export function resolveFluxReference<T extends Manifest>(
+  reference: FluxReference | undefined,
+  from: Manifest,
+  candidates: readonly T[],
+): T | undefined {
+  if (reference === undefined) return undefined;
+
+  const place = `${reference.namespace ?? from.metadata.namespace}/${reference.name}`;
+  return candidates.find((one) => one.kind === reference.kind && namespacedName(one) === place);
 }
 
 /** Returns a display name, such as `Helm release web/shop`. It is the same for all objects of one release or add-on. */
 export function installationName({ object, owner }: Installation): string {
   if (owner.kind === 'helm') return `Helm release ${owner.release}`;
-  return owner.kind === 'ichor' ? `add-on ${owner.addon}` : objectName(object);
+  return owner.kind === 'ichor' ? `add-on ${owner.addon}` : titleOf(object);
 }
 
-export function objectName(object: LiveObject): string {
-  return `${object.kind} ${namespacedName(object)}`;
-}
-
-function namespacedName({ metadata }: LiveObject): string {
-  return `${metadata.namespace}/${metadata.name}`;
-}
-
-function syncSourceOf(object: LiveObject, repositories: readonly LiveObject[]): Installation['sync'] {
-  const spec = map(object, 'spec');
+function syncSourceOf(object: LiveObject, repositories: readonly FluxSource[]): Installation['sync'] {
   if (object.kind === 'Kustomization') {
-    const repo = text(map(resolveFluxReference(map(spec, 'sourceRef'), object, repositories) ?? {}, 'spec'), 'url');
-    return repo === undefined ? undefined : { repo, path: text(spec, 'path') ?? '.' };
+    const { sourceRef, path = '.' } = KUSTOMIZATIONS.parse(object).spec;
+    const repo = resolveFluxReference(sourceRef, object, repositories)?.spec.url;
+
+    return repo === undefined ? undefined : { repo, path };
   }
 
-  const [source = {}, ...others] = objects(spec['sources'] ?? [spec['source']]);
-  const repo = text(source, 'repoURL');
-  if (repo === undefined || others.length > 0 || source['chart'] !== undefined) return undefined;
+  const [source, ...others] = object.kind === 'Application' ? sourcesIn(APPLICATIONS.parse(object).spec) : [];
+  if (source?.repoURL === undefined || others.length > 0 || source.chart !== undefined) return undefined;
 
-  return { repo, path: text(source, 'path') ?? '.' };
+  return { repo: source.repoURL, path: source.path ?? '.' };
 }

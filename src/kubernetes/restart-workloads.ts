@@ -1,11 +1,10 @@
 /** Restarts the pods that may use the Kubernetes API, as `kubectl rollout restart` does: each workload follows its own update strategy. */
 import { stateOf } from './addons/state.ts';
 import { catchCodes } from './errors.ts';
-import { map, objects as objectsIn, text, texts } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import { DAEMON_SETS, DEPLOYMENTS, rollsOut, STATEFUL_SETS, type WorkloadObject } from './kinds/workloads.ts';
+import { map, objects as objectsIn } from './objects.ts';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
-
-const KINDS = { DaemonSet: 'daemonsets', Deployment: 'deployments', StatefulSet: 'statefulsets' } as const;
 
 /** The pod network first, then DNS and the rest of `kube-system`, then all others: each tier needs the one before. */
 export const TIERS = ['network', 'system', 'others'] as const;
@@ -18,24 +17,25 @@ export async function restartTier(
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
   const pendingRollouts: string[] = [];
-  for (const [kind, plural] of Object.entries(KINDS))
-    for (const listed of await objects.list({ apiVersion: 'apps/v1', plural }, options)) {
-      const workload = { ...listed, kind };
+  for (const { apiVersion, plural, parse } of [DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS])
+    for (const live of await objects.list({ apiVersion, plural }, options)) {
+      const workload = parse(live);
       if (!isRestartable(workload) || tierOf(workload) !== tier) continue;
 
       const { name, namespace = 'default' } = workload.metadata;
-      const isMarked = texts(map(templateOf(workload), 'metadata'), 'annotations')[RECORDS.restartedFor.name] === mark;
+      const isMarked = workload.spec.template.metadata?.annotations?.[RECORDS.restartedFor.name] === mark;
 
       if (!isMarked) {
         const patch = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
+        // A workload that was deleted meanwhile needs no restart.
         await catchCodes(
           ['not-found'],
-          objects.merge({ apiVersion: 'apps/v1', plural, namespace, name }, patch, options),
+          objects.merge({ apiVersion, plural, namespace, name }, patch, options),
           undefined,
         );
       }
 
-      if (!isMarked || stateOf(workload).kind !== 'current') pendingRollouts.push(`${namespace}/${name}`);
+      if (!isMarked || stateOf(live).kind !== 'current') pendingRollouts.push(`${namespace}/${name}`);
     }
 
   return pendingRollouts;
@@ -64,18 +64,14 @@ function holdsToken(volume: Readonly<Record<string, unknown>>): boolean {
   return objectsIn(map(volume, 'projected')['sources']).some((source) => 'serviceAccountToken' in source);
 }
 
-function templateOf(workload: LiveObject): Readonly<Record<string, unknown>> {
-  return map(map(workload, 'spec'), 'template');
+function isRestartable(workload: WorkloadObject): boolean {
+  const pod = workload.spec.template.spec;
+  const hasToken = pod?.automountServiceAccountToken !== false || objectsIn(pod.volumes).some(holdsToken);
+
+  return hasToken && rollsOut(workload);
 }
 
-function isRestartable(workload: LiveObject): boolean {
-  const spec = map(workload, 'spec');
-  const pod = map(templateOf(workload), 'spec');
-  const hasToken = pod['automountServiceAccountToken'] !== false || objectsIn(pod['volumes']).some(holdsToken);
-  return hasToken && spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
-}
-
-function tierOf(workload: LiveObject): Tier {
-  if (workload.kind === 'DaemonSet' && map(templateOf(workload), 'spec')['hostNetwork'] === true) return 'network';
-  return workload.metadata.namespace === 'kube-system' ? 'system' : 'others';
+function tierOf({ kind, metadata, spec }: WorkloadObject): Tier {
+  if (kind === 'DaemonSet' && spec.template.spec?.hostNetwork === true) return 'network';
+  return metadata.namespace === 'kube-system' ? 'system' : 'others';
 }

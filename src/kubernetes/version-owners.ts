@@ -14,7 +14,7 @@ import {
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { defineKind, listingOnce, type ObjectOf } from './kinds/kind.ts';
 import { NODES } from './kinds/cluster.ts';
-import { DEPLOYMENTS, type WorkloadObject } from './kinds/workloads.ts';
+import { containersOf, DEPLOYMENTS, type WorkloadObject } from './kinds/workloads.ts';
 
 export const VERSION_CONTROLLERS = ['tuppr', 'system-upgrade-controller'] as const;
 
@@ -88,10 +88,10 @@ export function activityText({ controller, product, object, activity }: VersionO
   return `${controller} to finish its ${product} upgrade (${object}: ${activity})`;
 }
 
-function runsController({ metadata: { name }, spec }: WorkloadObject, controller: string): boolean {
-  const images = (spec.template.spec?.containers ?? []).map(({ image = '' }) => image);
+function runsController(workload: WorkloadObject, controller: string): boolean {
+  const images = containersOf(workload).map(({ image = '' }) => image);
 
-  return spec.replicas !== 0 && [name, ...images].some((one) => one.includes(controller));
+  return workload.spec.replicas !== 0 && [workload.metadata.name, ...images].some((one) => one.includes(controller));
 }
 
 /** tuppr starts again on any other version, unless it has failed. Suspending it only delays that. */

@@ -1,6 +1,8 @@
 /** Compares an item of the bootstrap chain with what runs, whoever has installed that. The result has no value of a Secret or a chart. */
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import { readHelmHistory, runningRevision } from '../../kubernetes/helm-releases.ts';
+import { SECRETS } from '../../kubernetes/kinds/config.ts';
+import { getKind } from '../../kubernetes/kinds/kind.ts';
 import { texts } from '../../kubernetes/objects.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { readLiveAddon } from '../live-addon.ts';
@@ -57,9 +59,8 @@ async function secretDifference(
     for (const secret of readManifests(await sources.readFile(place, signal), place)) {
       const { name, namespace = usual } = secret.metadata;
       if (secret.kind !== 'Secret') continue;
-      const live = await server.get({ apiVersion: 'v1', plural: 'secrets', namespace, name }, { signal });
-      const running = texts(live ?? {}, 'data');
-      if (Object.entries(texts(secret, 'data')).some(([key, value]) => running[key] !== value))
+      const live = await getKind(server, SECRETS, { namespace, name }, { signal });
+      if (Object.entries(texts(secret, 'data')).some(([key, value]) => live?.data[key] !== value))
         return `the Secret ${namespace}/${name} ${live === undefined ? 'is not in the cluster' : 'has other values'}`;
     }
   return undefined;

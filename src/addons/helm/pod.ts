@@ -4,7 +4,8 @@ import { renderDuration } from '../../base/duration.ts';
 import { monotonic, sleep, withDeadline, type Clock } from '../../base/system.ts';
 import { runProof, type Round } from '../../kubernetes/addons/proof.ts';
 import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
-import { map, text } from '../../kubernetes/objects.ts';
+import { getKind } from '../../kubernetes/kinds/kind.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 import type { KubernetesSession, Manifest, ObjectAddress, ObjectServer } from '../../kubernetes/port.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
@@ -209,8 +210,8 @@ async function readLog(
   try {
     return await session.podLog(PLACE, { signal, timeoutMs: 60_000 });
   } catch (reason) {
-    const pod = await session.objects.get({ apiVersion: 'v1', plural: 'pods', ...PLACE }, { signal });
-    const node = pod && text(map(pod, 'spec'), 'nodeName');
+    const pod = await getKind(session.objects, PODS, PLACE, { signal });
+    const node = pod?.spec.nodeName;
     if (pod === undefined || node === undefined || readNodeFile === undefined) throw reason;
     return parseCriStdout(
       await readNodeFile(node, `/var/log/pods/${PLACE.namespace}_${NAME}_${pod.metadata.uid}/test/0.log`),

@@ -7,9 +7,11 @@ import type { OpenGitHistory } from '../../base/git-history.ts';
 import type { MissingChainItem } from '../../health/evidence.ts';
 import { readFirstSync } from '../../kubernetes/addons/first-sync.ts';
 import { listWorkloads } from '../../kubernetes/addons/observe.ts';
-import { stateOf } from '../../kubernetes/addons/state.ts';
-import { map, objects, text } from '../../kubernetes/objects.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { syncStateOf } from '../../kubernetes/addons/state.ts';
+import { APPLICATIONS, sourcesIn, type ArgoApplication } from '../../kubernetes/kinds/argocd.ts';
+import { HELM_RELEASES, KUSTOMIZATIONS, type FluxRelease } from '../../kubernetes/kinds/flux.ts';
+import { listGitOpsObjects } from '../../kubernetes/kinds/gitops.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { BootstrapChart } from '../../spec/bootstrap/model.ts';
 import { isInGit } from '../../spec/bootstrap/roles.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
@@ -20,12 +22,6 @@ export interface ChainItemSources extends Pick<AddonSources, 'readRepository'> {
   /** Undefined while no API server answers. */
   readonly server: ObjectServer | undefined;
 }
-
-const KINDS = [
-  { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations' },
-  { apiVersion: 'helm.toolkit.fluxcd.io/v2', plural: 'helmreleases' },
-  { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications' },
-] as const;
 
 export async function findMissingChainItems(
   cluster: Cluster,
@@ -60,9 +56,9 @@ export async function findMissingChainItems(
 
 /** Undefined if the cluster shows too little of Git: it has no chart at all, or a sync that may bring one is not done. */
 async function readDeployedNames(server: ObjectServer, signal: AbortSignal): Promise<ReadonlySet<string> | undefined> {
-  const all = (await Promise.all(KINDS.map((kind) => server.list(kind, { signal })))).flat();
-  const charts = all.filter(({ kind }) => kind !== 'Kustomization');
-  if (charts.length === 0 || all.some((one) => one.kind !== 'HelmRelease' && stateOf(one).kind !== 'current'))
+  const all = await listGitOpsObjects(server, [KUSTOMIZATIONS, HELM_RELEASES, APPLICATIONS], { signal });
+  const charts = all.filter((one) => one.kind === 'HelmRelease' || one.kind === 'Application');
+  if (charts.length === 0 || all.some((one) => one.kind !== 'HelmRelease' && syncStateOf(one).kind !== 'current'))
     return undefined;
 
   // Kustomize can render a chart without any such object.
@@ -71,10 +67,9 @@ async function readDeployedNames(server: ObjectServer, signal: AbortSignal): Pro
   return new Set([...charts.flatMap(namesOf), ...instances]);
 }
 
-function namesOf(object: LiveObject): readonly string[] {
-  const spec = map(object, 'spec');
-  const ofArgoCd = objects([spec['source'], spec['sources']].flat()).map((source) => map(source, 'helm'));
-  return [object.metadata.name, ...[spec, ...ofArgoCd].flatMap((one) => text(one, 'releaseName') ?? [])];
+function namesOf({ kind, metadata, spec }: FluxRelease | ArgoApplication): readonly string[] {
+  const releases = kind === 'HelmRelease' ? [spec] : sourcesIn(spec).map(({ helm }) => helm);
+  return [metadata.name, ...releases.flatMap(({ releaseName }) => releaseName ?? [])];
 }
 
 function described(cluster: Cluster, items: readonly BootstrapChart[], lacking: string): readonly MissingChainItem[] {

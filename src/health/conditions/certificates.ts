@@ -1,5 +1,8 @@
 /** Checks for unsigned kubelet certificate requests, and for cert-manager certificates that are not ready. */
-import { stateOf } from '../../kubernetes/addons/state.ts';
+import { reportedState } from '../../kubernetes/addons/state.ts';
+import { CERTIFICATES } from '../../kubernetes/kinds/cert-manager.ts';
+import { titleOf } from '../../kubernetes/kinds/fields.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { readAwaitedCertificates } from '../orphans.ts';
@@ -13,13 +16,12 @@ export const certificates: HealthCheck = {
       const { signal } = input;
       const [requests, issued] = await Promise.all([
         readAwaitedCertificates(session, signal),
-        session.objects.list({ apiVersion: 'cert-manager.io/v1', plural: 'certificates' }, { signal }),
+        listKind(session.objects, CERTIFICATES, { signal }),
       ]);
       const unsigned = requests.map(({ node }) => node);
       const unreadyCertificates = issued.flatMap((certificate) => {
-        const state = stateOf(certificate);
-        const { namespace = 'default', name } = certificate.metadata;
-        return state.kind === 'current' ? [] : [`Certificate ${namespace}/${name}: ${state.why}`];
+        const state = reportedState(certificate);
+        return state.kind === 'current' ? [] : [`${titleOf(certificate)}: ${state.why}`];
       });
       if (unsigned.length + issued.length === 0)
         return skipped('no kubelet is waiting for a certificate, and cert-manager is not installed');

@@ -1,9 +1,16 @@
 /** Explains why Cilium gives a LoadBalancer Service no address, or announces none. */
 import { visibleText } from '../../base/visible-text.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import {
+  CILIUM_L2_POLICIES,
+  CILIUM_POOLS,
+  listOfCilium,
+  METALLB_POOLS,
+} from '../../kubernetes/kinds/load-balancers.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { cniWants } from '../../spec/bootstrap/roles.ts';
-import { textsAt, valueAt } from '../../talos/effective/accessors.ts';
+import { valueAt } from '../../talos/effective/accessors.ts';
 import type { HealthInput } from '../check.ts';
 import { conditionOf, type ObjectCondition } from '../../kubernetes/kinds/fields.ts';
 import type { Service } from '../../kubernetes/kinds/services.ts';
@@ -11,13 +18,6 @@ import type { Service } from '../../kubernetes/kinds/services.ts';
 /** Cilium sets this condition on each Service that a pool could serve. Without any pool, it sets none. */
 function allocationOf(service: Service): ObjectCondition | undefined {
   return conditionOf(service, 'cilium.io/IPAMRequestSatisfied');
-}
-
-/** Cilium serves each kind in one or both of these versions, and a kind that is not served is an empty list. */
-async function listOfCilium(plural: string, server: ObjectServer, signal: AbortSignal): Promise<readonly LiveObject[]> {
-  const stable = await server.list({ apiVersion: 'cilium.io/v2', plural }, { signal });
-
-  return stable.length > 0 ? stable : server.list({ apiVersion: 'cilium.io/v2alpha1', plural }, { signal });
 }
 
 /** Undefined if the cause is not known, as with another load balancer. */
@@ -33,9 +33,9 @@ export async function whyNoAddress(
       : visibleText(allocation.message || allocation.reason);
 
   const isCiliums = cniWants(cluster.network.cni)?.product === 'cilium' && !service.spec.loadBalancerClass;
-  if (!isCiliums || (await listOfCilium('ciliumloadbalancerippools', server, signal)).length > 0) return undefined;
+  if (!isCiliums || (await listOfCilium(server, CILIUM_POOLS, { signal })).length > 0) return undefined;
 
-  const ofMetalLb = await server.list({ apiVersion: 'metallb.io/v1beta1', plural: 'ipaddresspools' }, { signal });
+  const ofMetalLb = await listKind(server, METALLB_POOLS, { signal });
   return ofMetalLb.length > 0
     ? undefined
     : 'the cluster has no CiliumLoadBalancerIPPool. Create one with free addresses';
@@ -50,7 +50,7 @@ export async function whyUnannounced(
   if (!services.some((service) => allocationOf(service)?.status === 'True')) return undefined;
 
   const fault = 'no node announces the addresses of the LoadBalancer Services';
-  const policies = await listOfCilium('ciliuml2announcementpolicies', server, signal);
+  const policies = await listOfCilium(server, CILIUM_L2_POLICIES, { signal });
   if (policies.length === 0) {
     // BGP or a static route may lead to the addresses.
     const values = cniWants(cluster.network.cni)?.values ?? {};
@@ -62,7 +62,7 @@ export async function whyUnannounced(
   }
 
   // A policy without `interfaces` takes every link, and a node that does not answer may have the one that is named.
-  const lists = policies.map((policy) => textsAt(policy, 'spec', 'interfaces'));
+  const lists = policies.map(({ spec }) => spec.interfaces);
   const sessions = nodes.flatMap((node) => (node.kind === 'open' ? node.session : []));
   if (lists.some(({ length }) => length === 0) || sessions.length < nodes.length) return undefined;
 

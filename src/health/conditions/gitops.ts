@@ -1,25 +1,27 @@
 /** The sync status reported by Argo CD and Flux. Sync problems are reported but do not fail a run, since fixing them is up to those tools. */
-import { objectText, referenceOf } from '../../kubernetes/addons/manifests.ts';
 import { unsyncedObjects, type UnsyncedObject } from '../../kubernetes/addons/sync-state.ts';
-import type { LiveObject, ObjectSelection } from '../../kubernetes/port.ts';
+import { APPLICATION_SETS, APPLICATIONS } from '../../kubernetes/kinds/argocd.ts';
+import { titleOf } from '../../kubernetes/kinds/fields.ts';
+import {
+  BUCKETS,
+  GIT_REPOSITORIES,
+  HELM_CHARTS,
+  HELM_RELEASES,
+  HELM_REPOSITORIES,
+  KUSTOMIZATIONS,
+  OCI_REPOSITORIES,
+} from '../../kubernetes/kinds/flux.ts';
+import { listGitOpsObjects } from '../../kubernetes/kinds/gitops.ts';
 import { skipped, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { fetchAdvice } from '../fetch-advice.ts';
 import { withResourceHealth } from '../../kubernetes/addons/argo-health.ts';
-import { APPLICATION_SETS } from '../../kubernetes/addons/first-sync.ts';
 
 /** A Kustomization may only repeat the failure of its HelmRelease, so it comes later. */
-const KINDS = [
-  { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications' },
-  { apiVersion: 'helm.toolkit.fluxcd.io/v2', plural: 'helmreleases' },
-  { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations' },
-] as const;
+const KINDS = [APPLICATIONS, HELM_RELEASES, KUSTOMIZATIONS];
 
 /** Sources are listed only when they are not in sync, since a Kustomization reports just that its source is missing. */
-const SOURCES = ['gitrepositories', 'ocirepositories', 'helmrepositories', 'helmcharts', 'buckets'].map((plural) => ({
-  apiVersion: 'source.toolkit.fluxcd.io/v1',
-  plural,
-}));
+const SOURCES = [GIT_REPOSITORIES, OCI_REPOSITORIES, HELM_REPOSITORIES, HELM_CHARTS, BUCKETS, APPLICATION_SETS];
 
 export const gitOps: HealthCheck = {
   name: 'gitops',
@@ -27,17 +29,20 @@ export const gitOps: HealthCheck = {
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async ({ objects }) => {
-      const list = async (kinds: readonly ObjectSelection[]): Promise<readonly LiveObject[]> =>
-        (await Promise.all(kinds.map((kind) => objects.list(kind, { signal: input.signal })))).flat();
-      const [sources, synced] = await Promise.all([list([...SOURCES, APPLICATION_SETS]), list(KINDS)]);
-      const all = await withResourceHealth(objects, [...sources, ...synced], input.signal);
-      const advice = new Map(all.map((live) => [objectText(referenceOf(live)), fetchAdvice(input.cluster, live)]));
+      const { signal } = input;
+      const [sources, synced] = await Promise.all([
+        listGitOpsObjects(objects, SOURCES, { signal }),
+        listGitOpsObjects(objects, KINDS, { signal }),
+      ]);
+      const all = await withResourceHealth(objects, [...sources, ...synced], signal);
+
+      const advice = new Map(all.map((one) => [titleOf(one), fetchAdvice(input.cluster, one)]));
       const unsynced = unsyncedObjects(all, input.now).map((one) => ({
         ...one,
         advice: advice.get(one.object) ?? one.advice,
       }));
       const listed = new Set(unsynced.map(({ object }) => object));
-      const inSync = synced.map((live) => objectText(referenceOf(live))).filter((name) => !listed.has(name));
+      const inSync = synced.map(titleOf).filter((name) => !listed.has(name));
       if (unsynced.length + inSync.length === 0) return skipped('neither Argo CD nor Flux syncs anything here');
 
       return { ...verdictOn(unsynced, inSync), ...(unsynced.length > 0 && { unsynced }) };

@@ -1,7 +1,7 @@
 /** LoadBalancer Services have their requested addresses, and Gateways are programmed. */
-import { stateOf } from '../../kubernetes/addons/state.ts';
-import { map, objects as objectsIn } from '../../kubernetes/objects.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
+import { reportedState } from '../../kubernetes/addons/state.ts';
+import { GATEWAYS } from '../../kubernetes/kinds/gateways.ts';
+import { reportedCondition, type ReportingObject } from '../../kubernetes/kinds/reported.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { whyNoAddress, whyUnannounced } from './cilium-addresses.ts';
@@ -26,7 +26,7 @@ export const ingress: HealthCheck = {
       const { signal } = input;
       const [services, gateways] = await Promise.all([
         listKind(objects, SERVICES, { signal }),
-        objects.list({ apiVersion: 'gateway.networking.k8s.io/v1', plural: 'gateways' }, { signal }),
+        listKind(objects, GATEWAYS, { signal }),
       ]);
       const balanced = services.filter(({ spec }) => spec.type === 'LoadBalancer');
       if (balanced.length + gateways.length === 0) return skipped('no LoadBalancer service and no Gateway');
@@ -72,10 +72,9 @@ function serviceState(service: Service): AddressReport {
   return { line: `${name} has ${addresses.join(', ')}`, isPending: false };
 }
 
-function gatewayState(gateway: LiveObject): AddressReport {
-  const conditions = objectsIn(map(gateway, 'status')['conditions']);
-  const isProgrammed = conditions.some(({ type, status }) => type === 'Programmed' && status === 'True');
-  const state = stateOf(gateway);
+function gatewayState(gateway: ReportingObject): AddressReport {
+  const isProgrammed = reportedCondition(gateway, 'Programmed')?.status === 'True';
+  const state = reportedState(gateway);
   const why = state.kind === 'current' ? 'not programmed yet' : state.why;
   return { line: `Gateway ${namespacedName(gateway)}: ${isProgrammed ? 'programmed' : why}`, isPending: !isProgrammed };
 }

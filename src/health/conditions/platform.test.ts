@@ -14,11 +14,13 @@ function live(apiVersion: string, kind: string, name: string, status: object): L
   return { apiVersion, kind, metadata, status };
 }
 
+function pluralOf({ kind }: LiveObject): string {
+  return `${kind.toLowerCase().replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
+}
+
 async function judge(check: HealthCheck, found: readonly LiveObject[], file = SOUND): Promise<Verdict> {
   const list = async ({ apiVersion, plural }: Omit<ObjectAddress, 'name'>): Promise<readonly LiveObject[]> =>
-    found.filter(
-      (object) => object.apiVersion === apiVersion && plural.startsWith(object.kind.toLowerCase().slice(0, -1)),
-    );
+    found.filter((object) => object.apiVersion === apiVersion && plural === pluralOf(object));
   const kubeletHealthy = () => Promise.reject(new Error('remote error: tls: internal error'));
   const session = { ...EMPTY_KUBERNETES, kubeletHealthy, objects: { ...EMPTY_KUBERNETES.objects, list } };
   const { signal } = new AbortController();

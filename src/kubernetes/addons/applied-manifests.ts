@@ -1,6 +1,7 @@
 /** Stores an add-on's plain manifests in the cluster, as Helm does for a chart, so that Ichor can detect edits without a download. */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { map, text } from '../objects.ts';
+import { SECRETS } from '../kinds/config.ts';
+import { getKind } from '../kinds/kind.ts';
 import type { KubernetesCallOptions, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
 import { RECORD_NAMESPACE, recordAddress, RECORDS } from '../records.ts';
 import { manifestsIn } from './manifests.ts';
@@ -19,8 +20,9 @@ export async function readAppliedManifests(
   addon: string,
   options: KubernetesCallOptions,
 ): Promise<readonly Manifest[]> {
-  const packed = text(map((await server.get(addressOf(addon), options)) ?? {}, 'data'), 'manifests');
+  const packed = (await getKind(server, SECRETS, addressOf(addon), options))?.data['manifests'];
   if (packed === undefined) return [];
+
   return manifestsIn(JSON.parse(gunzipSync(Buffer.from(packed, 'base64')).toString()), `the record of ${addon}`);
 }
 

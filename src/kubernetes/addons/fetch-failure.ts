@@ -1,9 +1,8 @@
 /** Tells why a Git repository could not be fetched. */
-import { map, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
-import { argoError, currentCondition, isSuspended } from './state.ts';
-import type { Fields } from '../../base/record.ts';
-import { applicationSetError } from './argo-status.ts';
+import type { GitOpsObject } from '../kinds/gitops.ts';
+import { conditionText, currentCondition } from '../kinds/reported.ts';
+import { isSuspended } from './state.ts';
+import { applicationSetError, argoError } from './argo-status.ts';
 
 /** A refusal in the words of Git, SSH, GitHub, GitLab, Flux and Argo CD. A bare 403 may be meant for this computer's address. */
 const REFUSED =
@@ -21,29 +20,24 @@ export interface FetchFailure {
 }
 
 /** Undefined for any other error, and for other kinds than GitRepository, Application and ApplicationSet. */
-export function fetchFailureOf(live: LiveObject): FetchFailure | undefined {
-  const error = sourceError(live) ?? '';
-  const spec = map(live, 'spec');
+export function fetchFailureOf(object: GitOpsObject): FetchFailure | undefined {
+  const error = sourceError(object) ?? '';
   const cause = causeOf(error);
   if (cause === undefined) return undefined;
-  if (live.kind === 'GitRepository') return { cause, url: text(spec, 'url') ?? '' };
-  if (live.kind === 'ApplicationSet') {
+  if (object.kind === 'GitRepository') return { cause, url: object.spec.url ?? '' };
+  if (object.kind === 'ApplicationSet') {
     // The error does not say which of several repositories it is about.
-    const [url, ...others] = new Set(generatorRepositories(spec));
+    const [url, ...others] = new Set(object.spec.generators);
     return url === undefined || others.length > 0 ? undefined : { cause, url };
   }
 
   // Argo CD reports the refusal of a chart's server, or of a remote base, in the same condition.
-  if (live.kind !== 'Application' || !/list refs|git fetch origin|to a commit SHA/.test(error)) return undefined;
+  if (object.kind !== 'Application' || !/list refs|git fetch origin|to a commit SHA/.test(error)) return undefined;
 
   const index = Number(/for source (\d+) of/.exec(error)?.[1] ?? 1) - 1;
-  return { cause, url: text(objects(spec['sources'])[index] ?? map(spec, 'source'), 'repoURL') ?? '' };
-}
+  const source = object.spec.sources[index] ?? object.spec.source;
 
-function generatorRepositories({ generators }: Fields): readonly string[] {
-  return objects(generators).flatMap(
-    (one) => text(map(one, 'git'), 'repoURL') ?? generatorRepositories({ ...map(one, 'matrix'), ...map(one, 'merge') }),
-  );
+  return { cause, url: source?.repoURL ?? '' };
 }
 
 function causeOf(error: string): FetchFailure['cause'] | undefined {
@@ -53,10 +47,11 @@ function causeOf(error: string): FetchFailure['cause'] | undefined {
 }
 
 /** The error for which a source of Flux, an Application or an ApplicationSet waits for its next attempt. */
-export function sourceError(live: LiveObject): string | undefined {
-  if (isSuspended(live)) return undefined;
-  if (live.kind === 'Application') return argoError(live);
-  if (live.kind === 'ApplicationSet') return applicationSetError(live);
-  const ready = currentCondition(live, 'Ready');
-  return live.kind.endsWith('Repository') && ready?.status === 'False' ? ready.text : undefined;
+export function sourceError(object: GitOpsObject): string | undefined {
+  if (isSuspended(object)) return undefined;
+  if (object.kind === 'Application') return argoError(object);
+  if (object.kind === 'ApplicationSet') return applicationSetError(object);
+
+  const ready = currentCondition(object, 'Ready');
+  return object.kind.endsWith('Repository') && ready?.status === 'False' ? conditionText(ready) : undefined;
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGitOpsObject } from '../kinds/gitops.ts';
 import type { LiveObject } from '../port.ts';
 import { firstSyncOf } from './first-sync.ts';
 
@@ -35,7 +36,7 @@ test.each([
     true,
   ],
 ])('%s', (_, objects, hasSynced, isAwaited) => {
-  const sync = firstSyncOf(objects);
+  const sync = firstSyncOf(objects.map(parseGitOpsObject));
 
   expect([sync.hasSynced, sync.unready.length > 0]).toEqual([hasSynced, isAwaited]);
 });
@@ -52,7 +53,9 @@ test.each([
   const child = syncedAt('new');
   const metadata = { ...child.metadata, ownerReferences: [{ kind: 'ApplicationSet', name: 'one' }] };
 
-  const { revisions } = firstSyncOf([...others, { ...child, metadata }], [object('ApplicationSet', {}, labels)]);
+  const { revisions } = firstSyncOf([...others, { ...child, metadata }].map(parseGitOpsObject), [
+    parseGitOpsObject(object('ApplicationSet', {}, labels)),
+  ]);
 
   expect(revisions.map(({ revision }) => revision)).toEqual(expected);
 });

@@ -1,24 +1,34 @@
 /** Reads whether Flux or Argo CD has begun to apply its repository. A sync that Ichor did not create counts too. */
-import { map, objects, text } from '../objects.ts';
-import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
-import { objectText, referenceOf } from './manifests.ts';
+import { fieldsOf } from '../../base/record.ts';
+import { APPLICATION_SETS, APPLICATIONS, type ArgoApplication } from '../kinds/argocd.ts';
+import { titleOf } from '../kinds/fields.ts';
+import {
+  FLUX_INSTANCES,
+  GIT_REPOSITORIES,
+  KUSTOMIZATIONS,
+  OCI_REPOSITORIES,
+  type Kustomization,
+} from '../kinds/flux.ts';
+import { listGitOpsObjects, type GitOpsObject } from '../kinds/gitops.ts';
+import { listKind } from '../kinds/kind.ts';
+import type { Manifest, ObjectServer } from '../port.ts';
+import { argoError } from './argo-status.ts';
+import { referenceOf } from './manifests.ts';
 import { ownerOf } from './owner.ts';
-import { argoError, isSuspended, stateOf, unreadyLines } from './state.ts';
+import { isSuspended, syncStateOf, unsyncedLines } from './state.ts';
 import { syncedRevisionsOf, type SyncedRevision } from './synced-revisions.ts';
 import { sourceError } from './fetch-failure.ts';
 import type { FoundObject } from './kinds.ts';
 import { withResourceHealth } from './argo-health.ts';
 
 /** Each kind comes before those that depend on it. */
-const KINDS = [
-  { kind: 'GitRepository', apiVersion: 'source.toolkit.fluxcd.io/v1', plural: 'gitrepositories' },
-  { kind: 'OCIRepository', apiVersion: 'source.toolkit.fluxcd.io/v1', plural: 'ocirepositories' },
-  { kind: 'FluxInstance', apiVersion: 'fluxcd.controlplane.io/v1', plural: 'fluxinstances' },
-  { kind: 'Kustomization', apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations' },
-  { kind: 'Application', apiVersion: 'argoproj.io/v1alpha1', plural: 'applications' },
-] as const;
-
-export const APPLICATION_SETS = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applicationsets' } as const;
+const KINDS = {
+  GitRepository: GIT_REPOSITORIES,
+  OCIRepository: OCI_REPOSITORIES,
+  FluxInstance: FLUX_INSTANCES,
+  Kustomization: KUSTOMIZATIONS,
+  Application: APPLICATIONS,
+};
 
 export interface FirstSync {
   /** The tool has applied objects from its repository at least once. */
@@ -32,34 +42,35 @@ export interface FirstSync {
 }
 
 export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
-  const lists = KINDS.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, { signal }));
-  const all = (await Promise.all(lists)).flat();
-  const sets = all.some((one) => setNameOf(one) !== undefined) ? await server.list(APPLICATION_SETS, { signal }) : [];
+  const all = await listGitOpsObjects(server, Object.values(KINDS), { signal });
+  const hasSets = all.some((one) => setNameOf(one) !== undefined);
+  const sets = hasSets ? await listKind(server, APPLICATION_SETS, { signal }) : [];
+
   const sync = firstSyncOf(all, sets);
   return sync.unready.length === 0 ? sync : firstSyncOf(await withResourceHealth(server, all, signal), sets);
 }
 
-type FailedSource = FoundObject & { readonly live: LiveObject };
+type FailedSource = FoundObject & { readonly source: GitOpsObject };
 
 /** The sources, Applications and ApplicationSets whose last attempt has failed. */
 export async function readFailedSources(server: ObjectServer, signal: AbortSignal): Promise<readonly FailedSource[]> {
   const found: FailedSource[] = [];
-  const kinds = [...KINDS.filter(({ kind }) => /Repository|Application/.test(kind)), APPLICATION_SETS];
 
-  for (const { apiVersion, plural } of kinds)
+  for (const { apiVersion, plural, parse } of [GIT_REPOSITORIES, OCI_REPOSITORIES, APPLICATIONS, APPLICATION_SETS])
     for (const live of await server.list({ apiVersion, plural }, { signal })) {
       const { name, namespace = 'default' } = live.metadata;
       const address = { apiVersion, plural, namespace, name };
-      if (sourceError(live) !== undefined) found.push({ live, address, reference: referenceOf(live) });
+      const source = parse(live);
+      if (sourceError(source) !== undefined) found.push({ live, source, address, reference: referenceOf(live) });
     }
 
   return found;
 }
 
-export function firstSyncOf(all: readonly LiveObject[], sets: readonly LiveObject[] = []): FirstSync {
+export function firstSyncOf(all: readonly GitOpsObject[], sets: readonly GitOpsObject[] = []): FirstSync {
   const hasSynced = all.filter(appliesRepository).some(hasApplied);
   const roots = rootsAmong(all, sets);
-  const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');
+  const isInSync = roots.filter(appliesRepository).some((root) => syncStateOf(root).kind === 'current');
 
   // A new FluxInstance has no status, and so looks ready before its operator has made the Kustomization.
   const starting = hasSynced ? [] : roots.filter(startsSync);
@@ -67,53 +78,55 @@ export function firstSyncOf(all: readonly LiveObject[], sets: readonly LiveObjec
     hasSynced,
     revisions: syncedRevisionsOf(roots.filter(appliesRepository), all),
     hasOtherRoot: roots.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor'),
-    unready: isInSync ? [] : [...unreadyLines(roots), ...starting.map(notStartedLine)],
+    unready: isInSync ? [] : [...unsyncedLines(roots), ...starting.map(notStartedLine)],
   };
 }
 
-function notStartedLine(root: LiveObject): string {
-  return `${objectText(referenceOf(root))}: ${isSuspended(root) ? 'it is suspended, so ' : ''}nothing is synced yet`;
+function notStartedLine(root: GitOpsObject): string {
+  return `${titleOf(root)}: ${isSuspended(root) ? 'it is suspended, so ' : ''}nothing is synced yet`;
 }
 
 /** True for the kinds that become ready only once the repository can be fetched. */
 export function dependsOnRepository({ kind }: Pick<Manifest, 'kind'>): boolean {
-  return KINDS.some((one) => one.kind === kind);
+  return Object.hasOwn(KINDS, kind);
 }
 
-export function startsSync(object: Manifest): boolean {
-  return appliesRepository(object) || (object.kind === 'FluxInstance' && map(object, 'spec')['sync'] !== undefined);
+/** The object may be a rendered manifest, which no API server has validated. */
+export function startsSync({ kind, spec }: Manifest): boolean {
+  return (
+    kind === 'Kustomization' ||
+    kind === 'Application' ||
+    (kind === 'FluxInstance' && fieldsOf(spec)['sync'] !== undefined)
+  );
 }
 
-function appliesRepository({ kind }: Manifest): boolean {
-  return kind === 'Kustomization' || kind === 'Application';
+function appliesRepository(object: GitOpsObject): object is Kustomization | ArgoApplication {
+  return object.kind === 'Kustomization' || object.kind === 'Application';
 }
 
 /**
  * True for an Application that has fetched its source and applied all of it. Its health does not count, and neither do objects that have
  * left Git: without pruning, no sync removes them.
  */
-export function hasNothingToApply(object: LiveObject): boolean {
+export function hasNothingToApply(object: GitOpsObject): boolean {
   if (object.kind !== 'Application' || argoError(object) !== undefined) return false;
-  const status = map(object, 'status');
-  const sync = text(map(status, 'sync'), 'status');
-  const differing = objects(status['resources']).filter((one) => one['status'] === 'OutOfSync');
-  const hasOnlyLeftovers = differing.length > 0 && differing.every((one) => one['requiresPruning'] === true);
-  return sync === 'Synced' || (sync === 'OutOfSync' && hasOnlyLeftovers);
+
+  const { sync, resources } = object.status;
+  const differing = resources.filter(({ status }) => status === 'OutOfSync');
+  const hasOnlyLeftovers = differing.length > 0 && differing.every(({ requiresPruning }) => requiresPruning);
+
+  return sync.status === 'Synced' || (sync.status === 'OutOfSync' && hasOnlyLeftovers);
 }
 
 /** These fields outlast a later failure of the sync. */
-function hasApplied(object: LiveObject): boolean {
-  const status = map(object, 'status');
-  return (
-    text(status, 'lastAppliedRevision') !== undefined ||
-    objects(map(status, 'inventory')['entries']).length > 0 ||
-    objects(status['history']).some((entry) => 'deployedAt' in entry) ||
-    text(map(status, 'sync'), 'status') === 'Synced'
-  );
+function hasApplied({ kind, status }: Kustomization | ArgoApplication): boolean {
+  return kind === 'Kustomization'
+    ? status.lastAppliedRevision !== undefined || status.inventory.entries.length > 0
+    : status.sync.status === 'Synced' || status.history.some(({ deployedAt }) => deployedAt !== undefined);
 }
 
 /** A generated Application has no tracking mark, so its ApplicationSet answers for it. */
-function rootsAmong(all: readonly LiveObject[], sets: readonly LiveObject[]): readonly LiveObject[] {
+function rootsAmong(all: readonly GitOpsObject[], sets: readonly GitOpsObject[]): readonly GitOpsObject[] {
   const synced = sets.filter((set) => ['argocd', 'flux'].includes(ownerOf(set, { isMarkEnough: true }).kind));
   const unmarked = all.filter(isRoot);
   const roots = unmarked.filter(
@@ -125,12 +138,12 @@ function rootsAmong(all: readonly LiveObject[], sets: readonly LiveObject[]): re
   return roots.some(appliesRepository) ? roots : unmarked;
 }
 
-function setNameOf({ metadata }: LiveObject): string | undefined {
-  return text(objects(metadata['ownerReferences']).find(({ kind }) => kind === 'ApplicationSet') ?? {}, 'name');
+function setNameOf({ metadata }: GitOpsObject): string | undefined {
+  return metadata.ownerReferences.find(({ kind }) => kind === 'ApplicationSet')?.name;
 }
 
 /** A root was not made by another sync. It may manage itself. */
-function isRoot(object: LiveObject): boolean {
+function isRoot(object: GitOpsObject): boolean {
   const { name, namespace } = object.metadata;
   const owner = ownerOf(object, { isMarkEnough: true });
   if (owner.kind === 'flux') return owner.by === 'HelmRelease' || owner.name === `${namespace}/${name}`;

@@ -101,11 +101,9 @@ export async function deleteInventory(
   await removeRecord(server, RECORDS.inventory, { ...options, suffix: addon });
 }
 
-function inventoryOf({ metadata, data }: ConfigMapObject): Inventory {
-  const { annotations = {} } = metadata;
+function inventoryOf({ metadata: { annotations }, data }: ConfigMapObject): Inventory {
   const { [DIGEST]: digest, [PROVED]: proved } = annotations;
-  const lines = typeof data === 'object' && data !== null ? Object.values(data) : [];
-  const listed = lines.flatMap((line) => (typeof line === 'string' ? (parseInventoryLine(line) ?? []) : []));
+  const listed = Object.values(data).flatMap((line) => parseInventoryLine(line) ?? []);
   const linesOf = (key: string): readonly string[] => annotations[key]?.split('\n') ?? [];
   const releases = linesOf(RECORD_FIELDS.releases).map((line) => line.split('/'));
 

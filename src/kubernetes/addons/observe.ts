@@ -1,8 +1,16 @@
 /** Defines the observation of add-ons, and detects the running network plugin and GitOps tool. */
+import { titleOf } from '../kinds/fields.ts';
+import {
+  containersOf,
+  DAEMON_SETS,
+  DEPLOYMENTS,
+  parseWorkload,
+  STATEFUL_SETS,
+  type WorkloadObject,
+} from '../kinds/workloads.ts';
 import { RUNS_NOWHERE } from '../unready-pod.ts';
-import { map, number, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer, Manifest } from '../port.ts';
-import { objectText, type ObjectReference } from './manifests.ts';
+import type { ObjectReference } from './manifests.ts';
 import { ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
 
@@ -139,12 +147,16 @@ const GITOPS_TOOL_BY_LABELS: Readonly<Record<string, string>> = {
   'flux kustomize-controller': 'flux',
 };
 
+/** The workloads stay raw, since they are also judged and compared among an add-on's objects of other kinds. */
 export async function listWorkloads(
   server: ObjectServer,
   options?: KubernetesCallOptions,
 ): Promise<readonly LiveObject[]> {
-  const plurals = ['daemonsets', 'statefulsets', 'deployments'];
-  return (await Promise.all(plurals.map((plural) => server.list({ apiVersion: 'apps/v1', plural }, options)))).flat();
+  const lists = [DAEMON_SETS, STATEFUL_SETS, DEPLOYMENTS].map(({ apiVersion, plural }) =>
+    server.list({ apiVersion, plural }, options),
+  );
+
+  return (await Promise.all(lists)).flat();
 }
 
 /** The network plugin or GitOps tool that this workload belongs to. */
@@ -155,7 +167,7 @@ export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject)
 
 /** The release for which a chart has rendered the workload. Argo CD may overwrite the workload's own label, but not its selector. */
 export function releaseNameOf(workload: LiveObject): string | undefined {
-  return text(map(map(map(workload, 'spec'), 'selector'), 'matchLabels'), 'app.kubernetes.io/instance');
+  return parseWorkload(workload).spec.selector.matchLabels['app.kubernetes.io/instance'];
 }
 
 /** True if the workload looks like a DNS server for pods. */
@@ -164,17 +176,18 @@ export function isDnsServer({ metadata: { name, labels = {} } }: Manifest): bool
 }
 
 /** The workload's chart version, or else its application version. */
-export function workloadVersion(workload: LiveObject): string | undefined {
-  const { labels = {} } = workload.metadata;
-  const [container = {}] = objects(map(map(map(workload, 'spec'), 'template'), 'spec')['containers']);
-  return [labels['helm.sh/chart'], labels['app.kubernetes.io/version'], text(container, 'image')?.split('/').at(-1)]
+export function workloadVersion(live: LiveObject): string | undefined {
+  const workload = parseWorkload(live);
+  const { labels } = workload.metadata;
+
+  return [labels['helm.sh/chart'], labels['app.kubernetes.io/version'], mainImageOf(workload).split('/').at(-1)]
     .map((mark = '') => /(?:^|[-:])v?(\d+\.\d+\.\d+(?:-[\w.]+)?)/.exec(mark)?.[1])
     .find(Boolean);
 }
 
-function imageVersionOf(workload: LiveObject): string | undefined {
-  const [container = {}] = objects(map(map(map(workload, 'spec'), 'template'), 'spec')['containers']);
-  return /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(text(container, 'image') ?? '')?.[1];
+/** The image of the workload's first container. */
+export function mainImageOf(workload: WorkloadObject): string {
+  return containersOf(workload)[0]?.image ?? '';
 }
 
 export async function networkAgents(
@@ -197,15 +210,15 @@ export function runningProducts(
 }
 
 function runningProduct(product: string, live: LiveObject, owner: Owner): RunningProduct {
-  const isNowhere = number(map(live, 'status'), 'desiredNumberScheduled') === 0;
+  const workload = parseWorkload(live);
+  const isNowhere = workload.status.desiredNumberScheduled === 0;
   const state = isNowhere ? ({ kind: 'progressing', why: RUNS_NOWHERE } as const) : stateOf(live);
-  const { name, namespace } = live.metadata;
 
   return {
     product,
-    object: objectText({ ...live, name, ...(namespace === undefined ? {} : { namespace }) }),
+    object: titleOf(workload),
     owner: ownerText(owner),
-    version: imageVersionOf(live),
+    version: /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(mainImageOf(workload))?.[1],
     release: product === 'argocd' ? releaseNameOf(live) : undefined,
     isIchors: owner.kind === 'ichor',
     isReady: state.kind === 'current',

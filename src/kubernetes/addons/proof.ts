@@ -7,7 +7,6 @@ import { podStateOf } from '../pod-state.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { FIELD_MANAGER } from './owner.ts';
 import { KindResolver } from './kinds.ts';
-import { map, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
 import { RECORD_FIELDS, RECORDS } from '../records.ts';
 import { PODS } from '../kinds/pods.ts';
@@ -109,7 +108,7 @@ async function ensureTestObject(
 ): Promise<LiveObject | undefined> {
   const live = await server.get(address, { signal });
   const isOld = live !== undefined && live.metadata.annotations?.[DIGEST] !== object.metadata.annotations?.[DIGEST];
-  const isOver = live !== undefined && text(map(live, 'status'), 'reason') === 'DeadlineExceeded';
+  const isOver = live?.kind === 'Pod' && PODS.parse(live).status.reason === 'DeadlineExceeded';
   if (live !== undefined && (isOld || isOver || live.metadata['deletionTimestamp'] !== undefined)) {
     await server.remove(address, live.metadata.uid, { signal });
     return undefined;

@@ -2,8 +2,10 @@
  * Uninstalls an add-on: deletes the inventory's objects that Ichor still owns, in reverse install order. Safe to rerun after a kill at any
  * point.
  */
-import { map, text } from '../objects.ts';
-import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
+import { titleOf } from '../kinds/fields.ts';
+import { listKind } from '../kinds/kind.ts';
+import { CLAIMS, STORAGE_CLASSES } from '../kinds/storage.ts';
+import type { Manifest, NamespacedName, ObjectServer } from '../port.ts';
 import { deleteInventory, readInventory } from './inventory.ts';
 import { KindResolver } from './kinds.ts';
 import {
@@ -88,23 +90,15 @@ async function findDependentClaim({
   signal,
 }: Removal): Promise<string | undefined> {
   const own = [...objects, ...released].flatMap(({ kind, name }) => (kind === 'StorageClass' ? [name] : []));
-  const others =
-    provisioner === undefined
-      ? []
-      : await server.list({ apiVersion: 'storage.k8s.io/v1', plural: 'storageclasses' }, { signal });
-  const made = others
-    .filter((found) => text(found, 'provisioner') === provisioner)
-    .map(({ metadata }) => metadata.name);
+  const others = provisioner === undefined ? [] : await listKind(server, STORAGE_CLASSES, { signal });
+  const made = others.filter((found) => found.provisioner === provisioner).map(({ metadata }) => metadata.name);
   const classes = new Set([...own, ...made]);
   if (classes.size === 0) return undefined;
 
-  const claims = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
-  const used = claims.find((claim) => classes.has(text(map(claim, 'spec'), 'storageClassName') ?? ''));
-  return used === undefined ? undefined : objectText({ ...used, ...nameAndNamespace(used) });
-}
+  const claims = await listKind(server, CLAIMS, { signal });
+  const used = claims.find(({ spec }) => classes.has(spec.storageClassName ?? ''));
 
-function nameAndNamespace({ metadata: { name, namespace } }: LiveObject): Pick<ObjectReference, 'name' | 'namespace'> {
-  return { name, ...(namespace === undefined ? {} : { namespace }) };
+  return used && titleOf(used);
 }
 
 async function confirmRemoval({ server, kinds, signal, announcement = [] }: Removal): Promise<void> {

@@ -1,7 +1,7 @@
 /** Finds two installations of Argo CD in one namespace. They share its Applications and ConfigMaps, and both act on them. */
-import { map, objects, text } from '../objects.ts';
+import { isBeingDeleted, titleOf } from '../kinds/fields.ts';
+import { containersOf, parseWorkload, variableOf } from '../kinds/workloads.ts';
 import type { LiveObject } from '../port.ts';
-import { objectText, referenceOf } from './manifests.ts';
 import { productOf, releaseNameOf } from './observe.ts';
 import { ownerOf, ownerText } from './owner.ts';
 import { stateOf } from './state.ts';
@@ -27,9 +27,7 @@ const INSTANCE = 'app.kubernetes.io/instance';
 const PART_OF = 'app.kubernetes.io/part-of';
 
 export function findSecondArgoCds(workloads: readonly LiveObject[]): readonly SecondArgoCd[] {
-  const running = workloads.filter(
-    (one) => productOf(one) === 'argocd' && map(one, 'spec')['replicas'] !== 0 && !one.metadata['deletionTimestamp'],
-  );
+  const running = workloads.filter((one) => productOf(one) === 'argocd' && isRunning(one));
   const rivals = running.filter((one) => running.some((other) => areRivals(one, other)));
 
   return [...new Set(rivals.map(({ metadata }) => metadata.namespace ?? 'default'))].map((namespace) => {
@@ -38,10 +36,15 @@ export function findSecondArgoCds(workloads: readonly LiveObject[]): readonly Se
 
     return {
       namespace,
-      controllers: controllers.map((one) => ({ object: objectText(referenceOf(one)), owner: ownerName(one) })),
+      controllers: controllers.map((one) => ({ object: titleOf(one), owner: ownerName(one) })),
       leftover: leftoverOf(controllers, workloads.filter(isHere)),
     };
   });
+}
+
+function isRunning(live: LiveObject): boolean {
+  const workload = parseWorkload(live);
+  return workload.spec.replicas !== 0 && !isBeingDeleted(workload);
 }
 
 /** Shards are replicas of one workload, differ only in a suffix, or are each given a number. */
@@ -55,9 +58,10 @@ function prefixOf({ metadata }: LiveObject): string {
 }
 
 function shardOf(controller: LiveObject): string {
-  const containers = objects(map(map(map(controller, 'spec'), 'template'), 'spec')['containers']);
-  const variable = containers.flatMap(({ env }) => objects(env)).find(({ name }) => name === 'ARGOCD_CONTROLLER_SHARD');
-  return text(variable ?? {}, 'value') ?? '0';
+  const shards = containersOf(parseWorkload(controller)).flatMap(
+    (one) => variableOf(one, 'ARGOCD_CONTROLLER_SHARD') ?? [],
+  );
+  return shards[0] ?? '0';
 }
 
 function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly LiveObject[]): SecondArgoCd['leftover'] {

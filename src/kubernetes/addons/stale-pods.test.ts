@@ -4,7 +4,7 @@ import { configReaders, hasOlderPods } from './stale-pods.ts';
 
 const at = (hour: number) => `2026-01-01T0${hour}:00:00Z`;
 const object = (kind: string, metadata: object, rest: object = {}) => ({
-  apiVersion: 'v1',
+  apiVersion: kind === 'StatefulSet' ? 'apps/v1' : 'v1',
   kind,
   metadata: { name: 'a', uid: '1', resourceVersion: '1', creationTimestamp: at(1), ...metadata },
   ...rest,

@@ -1,6 +1,8 @@
 /** Finds workloads whose pods started before their config last changed. Most charts restart nothing when only a ConfigMap changes. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
-import { map, objects, text, texts } from '../objects.ts';
+import { parseWorkload, rollsOut } from '../kinds/workloads.ts';
+import { selectorText } from '../label-selector.ts';
+import { map, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { stateOf } from './state.ts';
@@ -44,8 +46,7 @@ function configNames(value: unknown): readonly string[] {
 
 /** False if the workload's pods must be replaced by hand. */
 export function rollsOutAutomatically({ workload }: ConfigReader): boolean {
-  const spec = map(workload, 'spec');
-  return spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
+  return rollsOut(parseWorkload(workload));
 }
 
 /**
@@ -97,8 +98,7 @@ export async function hasOlderPods(
   if (changedAt <= timeAt(workload.metadata, 'creationTimestamp') || stateOf(workload).kind !== 'current') return false;
 
   const { name, namespace = 'default' } = workload.metadata;
-  const labels = Object.entries(texts(map(map(workload, 'spec'), 'selector'), 'matchLabels'));
-  const labelSelector = labels.map((label) => label.join('=')).join();
+  const labelSelector = selectorText(parseWorkload(workload).spec.selector.matchLabels);
   const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, options);
 
   return pods.some((pod) => controllerName(pod) === name && podStartTime(pod) < changedAt);
@@ -127,6 +127,7 @@ function timeAt(fields: Fields, key: string): number {
   return Date.parse(text(fields, key) ?? '');
 }
 
+/** The template as the API server has it, since a stored digest depends on the order of its keys. */
 function templateOf(workload: LiveObject): Fields {
   return map(map(workload, 'spec'), 'template');
 }

@@ -53,7 +53,13 @@ test.each([
   ['ConfigMap', {}, {}, 'current', ''],
 ])('%s %j with status %j is %s', (...[kind, spec, status, state, why]) => {
   const metadata = { name: 'a', uid: '1', resourceVersion: '1', generation: 2 };
-  const found = stateOf({ apiVersion: 'v1', kind, metadata, spec, status });
+  const found = stateOf({
+    apiVersion: /Set$|^Deployment$/.test(kind) ? 'apps/v1' : 'v1',
+    kind,
+    metadata,
+    spec,
+    status,
+  });
   expect(found.kind).toBe(state);
   expect('why' in found ? found.why : '').toContain(why);
 });
@@ -64,7 +70,11 @@ test.each([
 ])("a controller's message %j becomes one line", (message, why) => {
   const metadata = { name: 'a', uid: '1', resourceVersion: '1' };
   const flux = { kind: 'Kustomization', status: { conditions: [condition('Ready', 'False', '', message)] } };
-  const argo = { kind: 'Application', status: { operationState: { phase: 'Failed', message } } };
+  const argo = {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    status: { operationState: { phase: 'Failed', message } },
+  };
 
   for (const object of [flux, argo]) expect(stateOf({ apiVersion: 'v1', metadata, ...object })).toMatchObject({ why });
 });
@@ -84,4 +94,17 @@ test.each([
   const live = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2 } };
 
   expect(stateOf({ ...live, status: { ...REPLICAS, ...status } }).kind).toBe(kind);
+});
+
+test.each([
+  ['Widget', 'running', 'current'],
+  ['Widget', { conditions: { Ready: true } }, 'current'],
+  ['Rollout', { observedGeneration: '7f9c', conditions: [condition('Ready', 'False')] }, 'progressing'],
+  ['Widget', { conditions: [{ type: 'Ready', status: false, message: 1 }] }, 'progressing'],
+  ['Application', { health: 'good', conditions: [condition('Ready', 'True')] }, 'current'],
+  ['Deployment', { replicas: 'many', conditions: [condition('Ready', 'True')] }, 'current'],
+])('a foreign %s with the status %j is %s', (kind, status, state) => {
+  const metadata = { name: 'a', uid: '1', resourceVersion: '1', generation: 2 };
+
+  expect(stateOf({ apiVersion: 'example.com/v1', kind, metadata, spec: { suspend: 'no' }, status }).kind).toBe(state);
 });

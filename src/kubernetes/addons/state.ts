@@ -1,216 +1,223 @@
 /** Whether an object is ready, by the rules of kstatus, which Flux uses and Argo CD resembles. */
-import { map, number, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
-import { objectText, referenceOf } from './manifests.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { resourceCause, retriedSync, terminateArguments } from './argo-status.ts';
+import { APPLICATIONS, isOfArgoCd, type ArgoApplication } from '../kinds/argocd.ts';
+import { conditionOf, titleOf } from '../kinds/fields.ts';
+import type { GitOpsObject } from '../kinds/gitops.ts';
+import {
+  conditionText,
+  currentCondition,
+  parseAnyKind,
+  reportedCondition,
+  type AnyObject,
+  type ReportedCondition,
+  type ReportingObject,
+} from '../kinds/reported.ts';
+import { parseWorkload, type WorkloadObject } from '../kinds/workloads.ts';
+import type { LiveObject } from '../port.ts';
+import { argoError, resourceCause, retriedSync, terminateArguments } from './argo-status.ts';
 
 export type ObjectState =
   | { readonly kind: 'current' }
   | { readonly kind: 'progressing'; readonly why: string; readonly unreadyPods?: number }
   | { readonly kind: 'failed'; readonly why: string };
 
-type Json = Readonly<Record<string, unknown>>;
-
 const CURRENT: ObjectState = { kind: 'current' };
 
-/**
- * `why` is normalised to one line. Controllers pass on multi-line errors, for example from SOPS, and leave a trailing colon if a server gave no
- * reason.
- */
-export function stateOf(object: LiveObject): ObjectState {
-  const state = reportedState(object);
-  if (state.kind === 'current') return state;
-  return { ...state, why: state.why.replaceAll(/\s+/g, ' ').trim().replace(/:$/, '') };
+/** The state of an object of any kind. */
+export function stateOf(live: LiveObject): ObjectState {
+  if (isOfArgoCd(live, 'Application')) return syncStateOf(APPLICATIONS.parse(live));
+
+  // The workloads of OpenKruise, in `apps.kruise.io`, have the same fields. Those of another group only share a name.
+  const byWorkload = /^apps[./]/.test(live.apiVersion) ? BY_WORKLOAD[live.kind] : undefined;
+  const object = parseAnyKind(live);
+  if (byWorkload === undefined) return reportedState(object);
+
+  return onOneLine(unsettledState(object) ?? byWorkload(parseWorkload(live)));
+}
+
+/** The state of an object of Flux or Argo CD. */
+export function syncStateOf(object: GitOpsObject): ObjectState {
+  if (object.kind !== 'Application') return reportedState(object);
+
+  return onOneLine(unsettledState(object) ?? application(object));
+}
+
+/** The state of an object that reports it in conditions. */
+export function reportedState(object: ReportingObject): ObjectState {
+  return onOneLine(unsettledState(object) ?? (BY_CONDITIONS[object.kind] ?? byReadyCondition)(object));
+}
+
+/** A line for each object that is not ready, with the reason. Nothing would end a wait for a suspended one, so it has none. */
+export function unreadyLines(all: readonly LiveObject[]): readonly string[] {
+  return all.flatMap((live) => {
+    if (isOfArgoCd(live, 'Application')) return unsyncedLines([APPLICATIONS.parse(live)]);
+
+    const state = stateOf(live);
+    return state.kind === 'current' || isSuspended(parseAnyKind(live)) ? [] : `${titleOf(live)}: ${state.why}`;
+  });
+}
+
+/** The same lines for objects of Flux and Argo CD. That of a sync which blocks a newer revision says how to end it. */
+export function unsyncedLines(all: readonly GitOpsObject[]): readonly string[] {
+  return all.flatMap((object) => {
+    const state = syncStateOf(object);
+    if (state.kind === 'current' || isSuspended(object)) return [];
+
+    const line = `${titleOf(object)}: ${state.why}`;
+    if (object.kind !== 'Application' || retriedSync(object)?.isOutdated !== true) return line;
+
+    const words = terminateArguments(object.metadata.namespace ?? 'default', object.metadata.name);
+    return `${line}; \`kubectl ${words.map((word) => shellWord(word)).join(' ')}\` ends that sync`;
+  });
 }
 
 /** True for an object of Flux or Argo CD that its controller leaves alone. Its status is frozen, or was never written. */
-export function isSuspended(object: LiveObject): boolean {
-  if (object.kind === 'Application')
-    return object.metadata.annotations?.['argocd.argoproj.io/skip-reconcile'] === 'true';
-  return object.apiVersion.includes('.toolkit.fluxcd.io/') && map(object, 'spec')['suspend'] === true;
-}
+export function isSuspended({ apiVersion, kind, metadata, spec }: GitOpsObject | AnyObject): boolean {
+  if (kind === 'Application') return metadata.annotations['argocd.argoproj.io/skip-reconcile'] === 'true';
 
-/** The condition, unless it describes an earlier generation of the object. */
-export function currentCondition(object: LiveObject, type: string): Condition | undefined {
-  const generation = number(map(object, 'metadata'), 'generation');
-  const found = conditionOf(map(object, 'status'), type);
-  return (found?.generation ?? generation) === generation ? found : undefined;
+  return apiVersion.includes('.toolkit.fluxcd.io/') && 'suspend' in spec && spec.suspend;
 }
 
 /** Why a HelmRelease has failed. After a rollback, Ready says only that the rollback succeeded, and Stalled counts the attempts. */
-export function releaseFailure(object: LiveObject): string | undefined {
+export function releaseFailure(object: ReportingObject): string | undefined {
   if (object.kind !== 'HelmRelease' || currentCondition(object, 'Ready')?.status === 'True') return undefined;
+
   const results = ['Released', 'TestSuccess'].map((type) => currentCondition(object, type));
-  return results.find((result) => result?.status === 'False')?.text;
+  const failure = results.find((result) => result?.status === 'False');
+
+  return failure && conditionText(failure);
 }
 
-/** The error for which Argo CD cannot compare or sync an Application. */
-export function argoError(object: LiveObject): string | undefined {
-  const conditions = objects(map(object, 'status')['conditions']);
-  return text(conditions.find((one) => text(one, 'type')?.endsWith('Error')) ?? {}, 'message');
+/** Controllers pass on multi-line errors, for example from SOPS, and leave a trailing colon if a server gave no reason. */
+function onOneLine(state: ObjectState): ObjectState {
+  if (state.kind === 'current') return state;
+
+  return { ...state, why: state.why.replaceAll(/\s+/g, ' ').trim().replace(/:$/, '') };
 }
 
-function reportedState(object: LiveObject): ObjectState {
-  const status = map(object, 'status');
+/** The rules for every kind. Undefined once the object's controller has finished with its latest change. */
+function unsettledState(object: ReportingObject): ObjectState | undefined {
+  const { generation, deletionTimestamp } = object.metadata;
   const ready = currentCondition(object, 'Ready');
   const isFailing = ready?.status === 'False';
-  if (object.metadata['deletionTimestamp'] !== undefined)
-    return progressing(`it is being deleted${isFailing ? `: ${ready.text}` : ''}`);
+  if (deletionTimestamp > 0) return progressing(`it is being deleted${isFailing ? `: ${conditionText(ready)}` : ''}`);
 
-  const stalled = conditionOf(status, 'Stalled');
+  const stalled = reportedCondition(object, 'Stalled');
   const cause = releaseFailure(object);
   if (cause !== undefined) return { kind: stalled?.status === 'True' ? 'failed' : 'progressing', why: cause };
 
-  const generation = number(map(object, 'metadata'), 'generation');
-  const observed = number(status, 'observedGeneration');
-
   // A failing Flux object keeps an old `observedGeneration` and Reconciling=True, and gives its reason only in Ready.
-  const isSeen = isFailing || (ready?.status === 'Unknown' && ready.generation !== undefined);
-  if (observed !== undefined && generation !== undefined && observed !== generation)
-    return progressing(isSeen ? ready.text : 'its controller has not seen the latest change yet');
-  if (stalled?.status === 'True') return { kind: 'failed', why: stalled.text };
+  const isSeen = isFailing || (ready?.status === 'Unknown' && ready.observedGeneration !== undefined);
+  const { observedGeneration = generation } = object.status;
+  if (generation > 0 && observedGeneration !== generation)
+    return progressing(isSeen ? conditionText(ready) : 'its controller has not seen the latest change yet');
+  if (stalled?.status === 'True') return failed(stalled);
 
-  const reconciling = conditionOf(status, 'Reconciling');
-  if (reconciling?.status === 'True') return progressing((isFailing ? ready : reconciling).text);
-
-  return (BY_KIND[object.kind] ?? byReadyCondition)(object, status);
+  const reconciling = reportedCondition(object, 'Reconciling');
+  return reconciling?.status === 'True' ? progressing(conditionText(isFailing ? ready : reconciling)) : undefined;
 }
 
-const BY_KIND: Readonly<Record<string, (object: LiveObject, status: Json) => ObjectState>> = {
-  DaemonSet: daemonSet,
-  Deployment: deployment,
-  StatefulSet: statefulSet,
-  CustomResourceDefinition: (_, status) => {
-    const names = conditionOf(status, 'NamesAccepted');
-    if (names?.status === 'False') return { kind: 'failed', why: names.text };
-    return conditionOf(status, 'Established')?.status === 'True' ? CURRENT : progressing('it is not served yet');
+const BY_CONDITIONS: Readonly<Record<string, (object: ReportingObject) => ObjectState>> = {
+  CustomResourceDefinition: (object) => {
+    const names = reportedCondition(object, 'NamesAccepted');
+    if (names?.status === 'False') return failed(names);
+
+    return reportedCondition(object, 'Established')?.status === 'True' ? CURRENT : progressing('it is not served yet');
   },
-  Job: (_, status) => {
-    const failed = conditionOf(status, 'Failed');
-    if (failed?.status === 'True') return { kind: 'failed', why: failed.text };
-    return conditionOf(status, 'Complete')?.status === 'True' ? CURRENT : progressing('it has not finished yet');
+  Job: (object) => {
+    const failure = reportedCondition(object, 'Failed');
+    if (failure?.status === 'True') return failed(failure);
+
+    return reportedCondition(object, 'Complete')?.status === 'True' ? CURRENT : progressing('it has not finished yet');
   },
-  APIService: (_, status) => byCondition(status, 'Available'),
-  Application: application,
-  Namespace: (_, status) => (text(status, 'phase') === 'Terminating' ? progressing('it is being deleted') : CURRENT),
+  APIService: (object) => byCondition(object, 'Available'),
   Service: () => CURRENT,
   PodDisruptionBudget: () => CURRENT,
 };
 
-/** A DaemonSet with no desired pods is ready: charts ship DaemonSets for node types that a cluster may not have. */
-function daemonSet(_: LiveObject, status: Json): ObjectState {
-  const desired = number(status, 'desiredNumberScheduled');
-  if (number(status, 'observedGeneration') === undefined || desired === undefined) return progressing('no pods yet');
-
-  const [updated, ready, available] = ['updatedNumberScheduled', 'numberReady', 'numberAvailable'].map(
-    (name) => number(status, name) ?? 0,
-  );
-  const least = Math.min(updated ?? 0, ready ?? 0, available ?? 0);
-  if (least >= desired) return CURRENT;
-
-  return { kind: 'progressing', why: `ready on ${least} of ${desired} nodes`, unreadyPods: desired - least };
+/** Most operators' objects have a Ready condition. An object with no conditions counts as ready. */
+function byReadyCondition(object: ReportingObject): ObjectState {
+  return reportedCondition(object, 'Ready') === undefined ? CURRENT : byCondition(object, 'Ready');
 }
 
-/** The state of an Argo CD Application, which has no Ready condition. */
-function application(object: LiveObject, status: Json): ObjectState {
-  const sync = text(map(status, 'sync'), 'status');
-  const health = text(map(status, 'health'), 'status');
+function byCondition(object: ReportingObject, type: string): ObjectState {
+  const condition = reportedCondition(object, type);
+  if (condition === undefined) return progressing(`it is not ${type} yet`);
+
+  return condition.status === 'True' ? CURRENT : progressing(conditionText(condition));
+}
+
+/** An Application of Argo CD has no Ready condition. */
+function application(object: ArgoApplication): ObjectState {
+  const { sync, health, operationState: operation } = object.status;
 
   // After a revert the Application is in sync and healthy, but the retries of the bad commit still block every later one.
   const retried = retriedSync(object);
   if (retried !== undefined) return { kind: 'failed', why: argoError(object) ?? retried.why };
 
   // Suspended is the health of a CronJob or Deployment that Git has paused.
-  if (sync === 'Synced' && (health === 'Healthy' || health === 'Suspended')) return CURRENT;
+  if (sync.status === 'Synced' && ['Healthy', 'Suspended'].includes(health.status)) return CURRENT;
 
-  const operation = map(status, 'operationState');
-  const why = argoError(object) ?? resourceCause(status) ?? text(operation, 'message') ?? 'no sync has finished yet';
-  if (['Error', 'Failed'].includes(text(operation, 'phase') ?? '')) return { kind: 'failed', why };
+  const why = argoError(object) ?? resourceCause(object) ?? operation.message ?? 'no sync has finished yet';
+  if (['Error', 'Failed'].includes(operation.phase)) return { kind: 'failed', why };
 
-  return progressing(`sync ${sync ?? 'Unknown'}, health ${health ?? 'Unknown'}: ${why}`);
+  return progressing(`sync ${sync.status}, health ${health.status}: ${why}`);
 }
 
-function deployment(object: LiveObject, status: Json): ObjectState {
-  if (hasWorkingCiliumOperator(object, status)) return CURRENT;
+const BY_WORKLOAD: Readonly<Record<string, (workload: WorkloadObject) => ObjectState>> = {
+  DaemonSet: daemonSet,
+  Deployment: deployment,
+  StatefulSet: statefulSet,
+};
 
-  const progress = conditionOf(status, 'Progressing');
-  if (progress?.reason === 'ProgressDeadlineExceeded') return { kind: 'failed', why: progress.text };
+/** A DaemonSet with no desired pods is ready: charts ship DaemonSets for node types that a cluster may not have. */
+function daemonSet({ status }: WorkloadObject): ObjectState {
+  const desired = status.desiredNumberScheduled;
+  if (status.observedGeneration === 0 || desired === undefined) return progressing('no pods yet');
 
-  const wanted = number(map(object, 'spec'), 'replicas') ?? 1;
-  return replicas(
-    status,
-    wanted,
-    Math.min(number(status, 'availableReplicas') ?? 0, number(status, 'updatedReplicas') ?? 0),
-  );
+  const least = Math.min(status.updatedNumberScheduled, status.numberReady, status.numberAvailable);
+  if (least >= desired) return CURRENT;
+
+  return { kind: 'progressing', why: `ready on ${least} of ${desired} nodes`, unreadyPods: desired - least };
+}
+
+function deployment(workload: WorkloadObject): ObjectState {
+  if (isWorkingCiliumOperator(workload)) return CURRENT;
+
+  const progress = conditionOf(workload, 'Progressing');
+  if (progress?.reason === 'ProgressDeadlineExceeded')
+    return { kind: 'failed', why: progress.message || progress.reason };
+
+  return replicas(workload, Math.min(workload.status.availableReplicas, workload.status.updatedReplicas));
 }
 
 /**
  * Cilium's chart asks for two operators on different nodes, and only their leader works. So one is enough, as on a cluster whose other nodes
  * have not joined yet. While an old replica is left, the available one may be that.
  */
-function hasWorkingCiliumOperator({ metadata }: LiveObject, status: Json): boolean {
-  const isRolledOut = number(status, 'updatedReplicas') === number(status, 'replicas');
+function isWorkingCiliumOperator({ metadata, status }: WorkloadObject): boolean {
+  const isRolledOut = status.updatedReplicas === status.replicas;
 
-  return metadata.name === 'cilium-operator' && isRolledOut && (number(status, 'availableReplicas') ?? 0) > 0;
+  return metadata.name === 'cilium-operator' && isRolledOut && status.availableReplicas > 0;
 }
 
-function statefulSet(object: LiveObject, status: Json): ObjectState {
-  const wanted = number(map(object, 'spec'), 'replicas') ?? 1;
-  if (text(status, 'currentRevision') !== text(status, 'updateRevision')) return progressing('an update is under way');
-  return replicas(status, wanted, number(status, 'readyReplicas') ?? 0);
+function statefulSet(workload: WorkloadObject): ObjectState {
+  const { currentRevision, updateRevision, readyReplicas } = workload.status;
+
+  return currentRevision === updateRevision ? replicas(workload, readyReplicas) : progressing('an update is under way');
 }
 
-function replicas(status: Json, wanted: number, ready: number): ObjectState {
-  const total = number(status, 'replicas') ?? 0;
-  if (ready < wanted) return progressing(`${ready} of ${wanted} replicas are ready`);
-  return total > wanted ? progressing(`${total - wanted} old replicas are terminating`) : CURRENT;
-}
+function replicas({ spec, status }: WorkloadObject, ready: number): ObjectState {
+  if (ready < spec.replicas) return progressing(`${ready} of ${spec.replicas} replicas are ready`);
 
-/** Most operators' objects have a Ready condition. An object with no conditions counts as ready. */
-function byReadyCondition(_: LiveObject, status: Json): ObjectState {
-  return conditionOf(status, 'Ready') === undefined ? CURRENT : byCondition(status, 'Ready');
-}
-
-function byCondition(status: Json, type: string): ObjectState {
-  const condition = conditionOf(status, type);
-  if (condition?.status === 'True') return CURRENT;
-  return progressing(condition?.text ?? `it is not ${type} yet`);
-}
-
-interface Condition {
-  readonly status: string;
-  readonly reason: string;
-  readonly text: string;
-  /** The object's generation when the condition was written. */
-  readonly generation: number | undefined;
-}
-
-function conditionOf(status: Json, type: string): Condition | undefined {
-  const found = objects(status['conditions']).find((condition) => text(condition, 'type') === type);
-  if (found === undefined) return undefined;
-
-  const reason = text(found, 'reason') ?? '';
-  return {
-    status: text(found, 'status') ?? 'Unknown',
-    reason,
-    text: text(found, 'message') || reason || type,
-    generation: number(found, 'observedGeneration'),
-  };
-}
-
-/** A line for each object that is not ready, with the reason. Nothing would end a wait for a suspended one, so it has none. */
-export function unreadyLines(all: readonly LiveObject[]): readonly string[] {
-  return all.flatMap((object) => {
-    const state = stateOf(object);
-    if (state.kind === 'current' || isSuspended(object)) return [];
-    const line = `${objectText(referenceOf(object))}: ${state.why}`;
-    if (retriedSync(object)?.isOutdated !== true) return line;
-    const words = terminateArguments(object.metadata.namespace ?? 'default', object.metadata.name);
-    return `${line}; \`kubectl ${words.map((word) => shellWord(word)).join(' ')}\` ends that sync`;
-  });
+  const old = status.replicas - spec.replicas;
+  return old > 0 ? progressing(`${old} old replicas are terminating`) : CURRENT;
 }
 
 function progressing(why: string): ObjectState {
   return { kind: 'progressing', why };
+}
+
+function failed(condition: ReportedCondition): ObjectState {
+  return { kind: 'failed', why: conditionText(condition) };
 }

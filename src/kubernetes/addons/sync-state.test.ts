@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGitOpsObject } from '../kinds/gitops.ts';
 import type { LiveObject } from '../port.ts';
 import { unreadyLines } from './state.ts';
 import { unsyncedObjects } from './sync-state.ts';
@@ -172,13 +173,24 @@ test.for<readonly [string, LiveObject, string | undefined, string?]>([
     'Deployment x/web: immutable',
   ],
   [
+    'a difference in several sources that no sync ends',
+    application('OutOfSync', 'Healthy', {
+      sync: { status: 'OutOfSync', revisions: ['1.0.0', 'r1'] },
+      ...operation('Succeeded', 1, { syncResult: { revision: '', revisions: ['1.0.0', 'r1'] } }),
+    }),
+    'failed',
+  ],
+  ['a HelmChart, whose chart is a name', live('HelmChart a', ready('True', '', ''), { chart: 'echo' }), undefined],
+  [
     'a difference that no sync ends',
     application('OutOfSync', 'Healthy', { resources: [{ ...WEB, status: 'OutOfSync' }] }),
     'failed',
     'Deployment x/web: it differs',
   ],
 ])('the state of an object is told: %s', ([, object, state, why = '']) => {
-  expect(unsyncedObjects([object], NOW)).toMatchObject(state ? [{ state, why: expect.stringContaining(why) }] : []);
+  expect(unsyncedObjects([parseGitOpsObject(object)], NOW)).toMatchObject(
+    state ? [{ state, why: expect.stringContaining(why) }] : [],
+  );
 });
 
 test.each([
@@ -201,7 +213,9 @@ test.each([
     'a failed, b failed',
   ],
 ])('only the origin of a wait has failed: %s', (_, objects, states) => {
-  const found = unsyncedObjects(objects, NOW).map(({ object, state }) => `${object.replace(/.*\//, '')} ${state}`);
+  const found = unsyncedObjects(objects.map(parseGitOpsObject), NOW).map(
+    ({ object, state }) => `${object.replace(/.*\//, '')} ${state}`,
+  );
 
   expect(found.join(', ')).toBe(states);
 });
@@ -213,7 +227,14 @@ test('no run waits for a suspended object', () => {
 test("a refused login of an ApplicationSet is traced to its generator's repository", () => {
   const url = 'https://git.example/ops';
   const conditions = [condition('ErrorOccurred', 'True', '', 'failed to list refs: authentication required')];
-  const generators = [{ matrix: { generators: [{ clusters: {} }, { git: { repoURL: url } }] } }];
+  const generators = [
+    { matrix: { generators: [{ clusters: {} }, { git: { repoURL: url } }, { merge: { generators: 'odd' } }] } },
+  ];
+  const set = parseGitOpsObject(live('ApplicationSet a', { conditions }, { generators }));
 
-  expect(fetchFailureOf(live('ApplicationSet a', { conditions }, { generators }))).toEqual({ cause: 'login', url });
+  expect(fetchFailureOf(set)).toEqual({ cause: 'login', url });
+});
+
+test('an object in an unknown format is an error, and does not count as synced', () => {
+  expect(() => parseGitOpsObject(live('Kustomization a', { conditions: 'none' }))).toThrow('status.conditions');
 });

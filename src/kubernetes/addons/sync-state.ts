@@ -1,9 +1,11 @@
 /** Tells the objects of Flux and Argo CD that need a person from those that are suspended, at work, or waiting for another object. */
-import { map, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
-import { objectText, referenceOf } from './manifests.ts';
-import { argoError, currentCondition, isSuspended, releaseFailure, stateOf } from './state.ts';
-import { applicationSetError, resourceName, resourcesWithHealth, retriedSync } from './argo-status.ts';
+import { revisionsIn, type ArgoApplication } from '../kinds/argocd.ts';
+import { titleOf, writtenAt } from '../kinds/fields.ts';
+import type { FluxObject, FluxReference } from '../kinds/flux.ts';
+import type { GitOpsObject } from '../kinds/gitops.ts';
+import { conditionText, currentCondition } from '../kinds/reported.ts';
+import { isSuspended, releaseFailure, syncStateOf } from './state.ts';
+import { applicationSetError, argoError, resourceName, resourcesWithHealth, retriedSync } from './argo-status.ts';
 
 /** An object of Flux or Argo CD that is not known to be in sync. */
 export interface UnsyncedObject {
@@ -34,8 +36,8 @@ const PATIENCE_MINUTES = 30;
 const ORDER: readonly UnsyncedObject['state'][] = ['failed', 'blocked', 'progressing', 'suspended'];
 
 /** Returns failed objects first, and otherwise keeps the order. Without `now`, work in progress cannot be told from a stall, and counts as one. */
-export function unsyncedObjects(all: readonly LiveObject[], now = Infinity): readonly UnsyncedObject[] {
-  const byName = new Map(all.map((object) => [nameOf(object), object]));
+export function unsyncedObjects(all: readonly GitOpsObject[], now = Infinity): readonly UnsyncedObject[] {
+  const byName = new Map(all.map((object) => [titleOf(object), object]));
   const own = new Map(all.flatMap((object) => judge(object, byName, now) ?? []).map((one) => [one.object, one]));
   const awaited = new Map<string, ReadonlySet<string>>();
 
@@ -69,21 +71,22 @@ export function unsyncedObjects(all: readonly LiveObject[], now = Infinity): rea
     .toSorted((left, right) => ORDER.indexOf(left.state) - ORDER.indexOf(right.state));
 }
 
-function judge(live: LiveObject, all: ReadonlyMap<string, LiveObject>, now: number): UnsyncedObject | undefined {
-  const object = nameOf(live);
+function judge(live: GitOpsObject, all: ReadonlyMap<string, GitOpsObject>, now: number): UnsyncedObject | undefined {
+  const object = titleOf(live);
   if (isSuspended(live)) return { object, state: 'suspended', why: 'it is suspended' };
   if (live.kind === 'ApplicationSet') {
     const error = applicationSetError(live);
     return error === undefined ? undefined : { object, state: 'failed', why: error };
   }
 
-  if (stateOf(live).kind === 'current') return undefined;
+  if (syncStateOf(live).kind === 'current') return undefined;
 
   const why = whyOf(live);
-  const failure = live.kind === 'Application' ? argoFailure(live) : fluxFailure(live);
-  const outdated = retriedSync(live)?.isOutdated === true && { retriesOlderRevision: true as const };
+  const isOfArgoCd = live.kind === 'Application';
+  const failure = isOfArgoCd ? argoFailure(live) : fluxFailure(live);
+  const outdated = isOfArgoCd && retriedSync(live)?.isOutdated === true && { retriesOlderRevision: true as const };
   if (failure !== undefined) return { object, state: 'failed', why: failure, ...outdated };
-  if (awaitsManualSync(live)) return { object, state: 'suspended', why: 'its automatic sync is off' };
+  if (isOfArgoCd && awaitsManualSync(live)) return { object, state: 'suspended', why: 'its automatic sync is off' };
 
   const isNew = !hasApplied(live) && { isNew: true as const };
   return now - workingSince(live, all) < PATIENCE_MINUTES * 60_000
@@ -91,112 +94,108 @@ function judge(live: LiveObject, all: ReadonlyMap<string, LiveObject>, now: numb
     : { object, state: 'failed', why: `${why} (for over ${PATIENCE_MINUTES} minutes)`, ...isNew };
 }
 
-function fluxFailure(live: LiveObject): string | undefined {
+function fluxFailure(live: FluxObject): string | undefined {
   const ready = currentCondition(live, 'Ready');
-  const hasFailed = stateOf(live).kind === 'failed' || releaseFailure(live) !== undefined;
+  const hasFailed = syncStateOf(live).kind === 'failed' || releaseFailure(live) !== undefined;
   if (hasFailed || (ready?.status === 'False' && !isWaiting(live))) return whyOf(live);
 
   // A retry resets the conditions. From Flux 2.7 on, the history of a Kustomization keeps the last result.
-  const [last = {}] = objects(map(live, 'status')['history']);
-  const result = text(last, 'lastReconciledStatus');
+  const result = live.kind === 'Kustomization' ? live.status.history[0]?.lastReconciledStatus : undefined;
   const isRetry = ready?.status === 'Unknown' && result?.endsWith('Failed') === true;
   return isRetry ? `${result}, and Flux is trying again` : undefined;
 }
 
-function argoFailure(live: LiveObject): string | undefined {
-  if (stateOf(live).kind === 'failed' || argoError(live) !== undefined) return whyOf(live);
-
-  const status = map(live, 'status');
-  if (text(map(status, 'health'), 'status') === 'Degraded') return whyOf(live);
+function argoFailure(live: ArgoApplication): string | undefined {
+  const { sync, health, operationState: operation } = live.status;
+  if (hasOwnError(live) || health.status === 'Degraded') return whyOf(live);
 
   // Self-healing repeats a sync that never ends the difference, so its start time shows no stall.
-  const sync = map(status, 'sync');
-  const operation = map(status, 'operationState');
-  const result = map(operation, 'syncResult');
-  const isSameRevision = ['revision', 'revisions'].every((key) => String(sync[key]) === String(result[key]));
-  const isFutile = text(sync, 'status') === 'OutOfSync' && text(operation, 'phase') === 'Succeeded' && isSameRevision;
+  const isSameRevision = revisionsIn(sync).join() === revisionsIn(operation.syncResult).join();
+  const isFutile = sync.status === 'OutOfSync' && operation.phase === 'Succeeded' && isSameRevision;
 
   return isFutile && !awaitsManualSync(live) ? whyOf(live) : undefined;
 }
 
-function awaitsManualSync(live: LiveObject): boolean {
-  const policy = map(map(live, 'spec'), 'syncPolicy');
-  const isAutomatic = Boolean(policy['automated']) && map(policy, 'automated')['enabled'] !== false;
-  const status = map(live, 'status');
-  const isIdle = text(map(status, 'operationState'), 'phase') !== 'Running';
-  return !isAutomatic && isIdle && text(map(status, 'sync'), 'status') === 'OutOfSync';
+function hasOwnError(live: ArgoApplication): boolean {
+  return syncStateOf(live).kind === 'failed' || argoError(live) !== undefined;
+}
+
+function awaitsManualSync({ spec, status }: ArgoApplication): boolean {
+  const isAutomatic = spec.syncPolicy.automated?.enabled === true;
+
+  return !isAutomatic && status.operationState.phase !== 'Running' && status.sync.status === 'OutOfSync';
 }
 
 /** Flux sets Ready to False also while an object waits for a dependency, or for its source after a reboot. */
-function isWaiting(live: LiveObject): boolean {
-  const { status, reason = '', text: message = '' } = currentCondition(live, 'Ready') ?? {};
-  const waits = /^(DependencyNotReady|SourceNotReady|NoSourceArtifact)$/.test(reason);
-  return status === 'False' && (waits || /artifact not found/i.test(message));
+function isWaiting(live: FluxObject): boolean {
+  const ready = currentCondition(live, 'Ready');
+  if (ready?.status !== 'False') return false;
+
+  return (
+    /^(DependencyNotReady|SourceNotReady|NoSourceArtifact)$/.test(ready.reason) ||
+    /artifact not found/i.test(conditionText(ready))
+  );
 }
 
 /** The dependencies and sources of a waiting object. */
-function awaitedBy(live: LiveObject | undefined): readonly string[] {
-  if (live?.kind === 'Application') return degradedChildren(live);
-  if (live === undefined || !isWaiting(live) || releaseFailure(live) !== undefined) return [];
+function awaitedBy(live: GitOpsObject | undefined): readonly string[] {
+  if (live === undefined || live.kind === 'ApplicationSet') return [];
+  if (live.kind === 'Application') return degradedChildren(live);
+  if (!isWaiting(live) || releaseFailure(live) !== undefined) return [];
 
-  const dependencies = objects(map(live, 'spec')['dependsOn']).map((one) =>
-    referredTo(live, { ...one, kind: live.kind }),
-  );
-  const chart = text(map(live, 'status'), 'helmChart');
+  const { kind, spec } = live;
+  const dependencies = 'dependsOn' in spec ? spec.dependsOn.map((one) => referredTo(live, { ...one, kind })) : [];
+  const chart = live.kind === 'HelmRelease' ? live.status.helmChart : undefined;
 
   return [...dependencies, ...sourcesOf(live), ...(chart === undefined ? [] : [`HelmChart ${chart}`])];
 }
 
 /** The Applications and ApplicationSets whose failure a parent only repeats. */
-function degradedChildren(live: LiveObject): readonly string[] {
-  if (stateOf(live).kind === 'failed' || argoError(live) !== undefined) return [];
-  const names = resourcesWithHealth(map(live, 'status'), 'Degraded').map(resourceName);
-  return names.every((name) => /^Application(Set)? /.test(name)) ? names : [];
+function degradedChildren(live: ArgoApplication): readonly string[] {
+  const degraded = hasOwnError(live) ? [] : resourcesWithHealth(live, 'Degraded');
+
+  return degraded.every(({ kind }) => /^Application(Set)?$/.test(kind)) ? degraded.map(resourceName) : [];
 }
 
-function sourcesOf(live: LiveObject): readonly string[] {
-  const spec = map(live, 'spec');
-  const references = [spec['sourceRef'], spec['chartRef'], map(map(spec, 'chart'), 'spec')['sourceRef']];
-  return objects(references).map((one) => referredTo(live, one));
+function sourcesOf(live: FluxObject): readonly string[] {
+  if (live.kind === 'FluxInstance') return [];
+
+  const references =
+    live.kind === 'HelmRelease' ? [live.spec.chartRef, live.spec.chart.spec.sourceRef] : [live.spec.sourceRef];
+  return references.flatMap((one) => (one === undefined ? [] : referredTo(live, one)));
 }
 
-function referredTo({ metadata }: LiveObject, reference: Readonly<Record<string, unknown>>): string {
-  return `${text(reference, 'kind')} ${text(reference, 'namespace') ?? metadata.namespace}/${text(reference, 'name')}`;
+function referredTo({ metadata }: FluxObject, { kind, namespace = metadata.namespace, name }: FluxReference): string {
+  return `${kind} ${namespace}/${name}`;
 }
 
 /** When the object's present work began. A time that every retry or refresh renews would hide a stall. */
-function workingSince(live: LiveObject, all: ReadonlyMap<string, LiveObject>): number {
-  const status = map(live, 'status');
-  const { creationTimestamp, deletionTimestamp, managedFields } = live.metadata;
-  const times = [creationTimestamp, deletionTimestamp];
-
-  if (live.kind === 'Application')
-    times.push(map(status, 'health')['lastTransitionTime'], map(status, 'operationState')['startedAt']);
-  else {
-    const isUnapplied = status['lastAttemptedRevision'] !== status['lastAppliedRevision'];
-    const writes = objects(managedFields).filter(({ subresource }) => subresource === undefined);
-    times.push(
-      ...writes.map(({ time }) => time),
-      ...(live.kind === 'Kustomization' && isUnapplied
-        ? sourcesOf(live).map((name) => map(map(all.get(name) ?? {}, 'status'), 'artifact')['lastUpdateTime'])
-        : objects(status['conditions']).map(({ lastTransitionTime }) => lastTransitionTime)),
-    );
+function workingSince(live: FluxObject | ArgoApplication, all: ReadonlyMap<string, GitOpsObject>): number {
+  const { creationTimestamp, deletionTimestamp } = live.metadata;
+  if (live.kind === 'Application') {
+    const { health, operationState } = live.status;
+    return Math.max(creationTimestamp, deletionTimestamp, health.lastTransitionTime, operationState.startedAt);
   }
 
-  return Math.max(...times.map((time) => Date.parse(String(time)) || 0));
+  const isUnapplied =
+    live.kind === 'Kustomization' && live.status.lastAttemptedRevision !== live.status.lastAppliedRevision;
+  const times = isUnapplied
+    ? sourcesOf(live).map((name) => fetchedAt(all.get(name)))
+    : live.status.conditions.map(({ lastTransitionTime }) => lastTransitionTime);
+
+  return Math.max(writtenAt(live), deletionTimestamp, ...times);
+}
+
+function fetchedAt(source: GitOpsObject | undefined): number {
+  return source !== undefined && 'artifact' in source.status ? source.status.artifact.lastUpdateTime : 0;
 }
 
 /** Flux reports the generation -1 until its first success. */
-function hasApplied(live: LiveObject): boolean {
-  const status = map(live, 'status');
-  return live.kind === 'Application' ? objects(status['history']).length > 0 : Number(status['observedGeneration']) > 0;
+function hasApplied({ kind, status }: FluxObject | ArgoApplication): boolean {
+  return kind === 'Application' ? status.history.length > 0 : (status.observedGeneration ?? 0) > 0;
 }
 
-function whyOf(live: LiveObject): string {
-  const state = stateOf(live);
+function whyOf(live: GitOpsObject): string {
+  const state = syncStateOf(live);
   return state.kind === 'current' ? 'in sync' : state.why;
-}
-
-function nameOf(live: LiveObject): string {
-  return objectText(referenceOf(live));
 }

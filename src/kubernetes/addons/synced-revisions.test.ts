@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGitOpsObject } from '../kinds/gitops.ts';
 import type { LiveObject } from '../port.ts';
 import { firstSyncOf } from './first-sync.ts';
 
@@ -46,7 +47,7 @@ test.each([
   ],
   ['an Application from OCI', argo({ status: 'Synced', revision: DIGEST }), [{ url: URL, ref: 'main' }]],
 ])('the synced revision is read from %s', (_, objects, expected) => {
-  const { revisions } = firstSyncOf(objects);
+  const { revisions } = firstSyncOf(objects.map(parseGitOpsObject));
 
   expect(revisions.map(({ url, ref, commit, fetchedCommit }) => ({ url, ref, commit, fetchedCommit }))).toEqual(
     expected,

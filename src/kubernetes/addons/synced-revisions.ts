@@ -1,7 +1,9 @@
 /** Which revision of its repository Flux or Argo CD has applied, as the cluster itself reports it. */
-import { map, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
-import { objectText, referenceOf } from './manifests.ts';
+import { resolveFluxReference } from '../installations.ts';
+import { revisionsIn, sourcesIn, type ArgoApplication } from '../kinds/argocd.ts';
+import { titleOf } from '../kinds/fields.ts';
+import type { FluxSource, Kustomization } from '../kinds/flux.ts';
+import type { GitOpsObject } from '../kinds/gitops.ts';
 
 export interface SyncedRevision {
   readonly tool: 'flux' | 'argocd';
@@ -19,10 +21,11 @@ export interface SyncedRevision {
   readonly fetchedCommit?: string;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Lists each revision of a source once. A root that has applied nothing yet has no entry. `all` has the roots' sources. */
-export function syncedRevisionsOf(roots: readonly LiveObject[], all: readonly LiveObject[]): readonly SyncedRevision[] {
+export function syncedRevisionsOf(
+  roots: readonly (Kustomization | ArgoApplication)[],
+  all: readonly GitOpsObject[],
+): readonly SyncedRevision[] {
   const found = roots.flatMap((root) =>
     root.kind === 'Application' ? ofApplication(root) : ofKustomization(root, all),
   );
@@ -32,61 +35,51 @@ export function syncedRevisionsOf(roots: readonly LiveObject[], all: readonly Li
 }
 
 /** The applied revision outlasts a reboot, after which the source has lost its artifact. */
-function ofKustomization(root: LiveObject, all: readonly LiveObject[]): readonly SyncedRevision[] {
-  const revision = text(map(root, 'status'), 'lastAppliedRevision');
+function ofKustomization(root: Kustomization, all: readonly GitOpsObject[]): readonly SyncedRevision[] {
+  const revision = root.status.lastAppliedRevision;
   if (revision === undefined) return [];
 
-  const { kind, name, namespace = root.metadata.namespace } = map(map(root, 'spec'), 'sourceRef');
-  const source: Fields =
-    all.find((one) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace) ?? {};
-  const fetched = text(map(map(source, 'status'), 'artifact'), 'revision');
+  const { sourceRef } = root.spec;
+  const repositories = all.filter((one): one is FluxSource => one.kind.endsWith('Repository'));
+  const source = resolveFluxReference(sourceRef, root, repositories);
 
   return [
     {
       tool: 'flux',
-      object: objectText(referenceOf(root)),
-      url: withoutLogin(text(map(source, 'spec'), 'url')),
+      object: titleOf(root),
+      url: withoutLogin(source?.spec.url),
       revision,
       ref: /^(?:refs\/(?:heads|tags)\/)?(.+)@/.exec(revision)?.[1],
-      ...(kind === 'GitRepository' && commits(revision, fetched)),
+      ...(sourceRef?.kind === 'GitRepository' && commits(revision, source?.status.artifact.revision)),
     },
   ];
 }
 
 /** `status.sync` has the revision that Argo CD compares with. That is the applied one only while the two are equal. */
-function ofApplication(root: LiveObject): readonly SyncedRevision[] {
-  const spec = map(root, 'spec');
-  const status = map(root, 'status');
-  const sync = map(status, 'sync');
-  const applied = text(sync, 'status') === 'Synced' ? sync : (objects(status['history']).at(-1) ?? {});
-  const sources = sourcesIn(applied) ?? sourcesIn(spec) ?? [];
+function ofApplication(root: ArgoApplication): readonly SyncedRevision[] {
+  const { sync, history } = root.status;
+  const applied = sync.status === 'Synced' ? { ...root.spec, ...sync } : history.at(-1);
+  if (applied === undefined) return [];
 
-  return sources.flatMap((source, index): readonly SyncedRevision[] => {
-    const revision = revisionAt(applied, index);
+  const recorded = sourcesIn(applied);
+  const sources = recorded.length > 0 ? recorded : sourcesIn(root.spec);
+
+  return sources.flatMap(({ repoURL, chart, targetRevision: target }, index): readonly SyncedRevision[] => {
+    const revision = revisionsIn(applied)[index];
     // The revision of a chart is its version.
-    if (!revision || text(source, 'chart') !== undefined) return [];
+    if (!revision || chart !== undefined) return [];
 
-    const target = text(source, 'targetRevision');
     return [
       {
         tool: 'argocd',
-        object: objectText(referenceOf(root)),
-        url: withoutLogin(text(source, 'repoURL')),
+        object: titleOf(root),
+        url: withoutLogin(repoURL),
         revision,
-        ref: !target || target === 'HEAD' || target === revision ? undefined : target,
-        ...(!revision.includes(':') && commits(revision, revisionAt(sync, index))),
+        ref: ['', 'HEAD', revision].includes(target) ? undefined : target,
+        ...(!revision.includes(':') && commits(revision, revisionsIn(sync)[index])),
       },
     ];
   });
-}
-
-function sourcesIn(fields: Fields): readonly Fields[] | undefined {
-  return [objects(fields['sources']), objects([fields['source']])].find(({ length }) => length > 0);
-}
-
-function revisionAt(fields: Fields, index: number): string | undefined {
-  const { revisions } = fields;
-  return Array.isArray(revisions) ? String(revisions[index] ?? '') : text(fields, 'revision');
 }
 
 function commits(applied: string, fetched = ''): Pick<SyncedRevision, 'commit' | 'fetchedCommit'> {

@@ -1,7 +1,8 @@
 /** Checks a gate that names Kubernetes objects and a condition. */
 import { fieldsOf } from '../../base/record.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import { map, objects as records, text } from '../objects.ts';
+import { namespacedName } from '../kinds/fields.ts';
+import { parseAnyKind } from '../kinds/reported.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
 
 interface ObjectCheck {
@@ -46,15 +47,13 @@ function whyUnmet(object: LiveObject, condition: string): string | undefined {
   const isEqual = found?.toLowerCase() === wanted.toLowerCase();
   if (isEqual === (operator === '=')) return undefined;
 
-  const { namespace, name } = object.metadata;
   const state = found === undefined ? `no ${subject}` : `${subject}=${found}`;
-  return `${namespace === undefined ? '' : `${namespace}/`}${name} has ${state}`;
+  return `${namespacedName(object)} has ${state}`;
 }
 
 function conditionOf(object: LiveObject, type: string): string | undefined {
-  const conditions = records(map(object, 'status')['conditions']);
-  const found = conditions.find((one) => text(one, 'type')?.toLowerCase() === type.toLowerCase());
-  return found && text(found, 'status');
+  const { conditions } = parseAnyKind(object).status;
+  return conditions.find((one) => one.type.toLowerCase() === type.toLowerCase())?.status;
 }
 
 function fieldOf(object: LiveObject, path: string): string | undefined {

@@ -1,5 +1,6 @@
 /** The controllers of pods, and their disruption budgets. */
 import * as z from 'zod';
+import type { Manifest } from '../port.ts';
 import {
   conditions,
   count,
@@ -8,6 +9,7 @@ import {
   list,
   metadata,
   optionalCount,
+  optionalText,
   text,
   textMap,
   withDefault,
@@ -17,15 +19,23 @@ import { defineKind, type ListOnce, type ObjectOf } from './kind.ts';
 
 /** The template keeps all its fields and gets no defaults, since a dry run sends it back to the API server. */
 function podTemplate() {
-  const containers = z.array(z.looseObject({ name: z.string().optional(), image: z.string().optional() }));
+  const words = z.record(z.string(), z.string());
+  const container = z.looseObject({
+    name: z.string().optional(),
+    image: z.string().optional(),
+    env: z.array(z.looseObject({ name: z.string(), value: z.string().nullish() })).nullish(),
+  });
 
   return fields({
-    metadata: withDefault(z.looseObject({ labels: z.record(z.string(), z.string()).optional() }), undefined),
+    metadata: withDefault(z.looseObject({ labels: words.optional(), annotations: words.optional() }), undefined),
     spec: withDefault(
       z.looseObject({
         serviceAccountName: z.string().optional(),
+        automountServiceAccountToken: z.boolean().nullish(),
         runtimeClassName: z.string().optional(),
-        containers: containers.nullish(),
+        hostNetwork: z.boolean().nullish(),
+        imagePullSecrets: z.array(z.looseObject({ name: z.string().optional() })).nullish(),
+        containers: z.array(container).nullish(),
         volumes: z.array(z.unknown()).nullish(),
       }),
       undefined,
@@ -39,6 +49,9 @@ function workload() {
     metadata: metadata(),
     spec: fields({
       replicas: withDefault(z.number(), 1),
+      paused: flag,
+      updateStrategy: fields({ type: text }),
+      persistentVolumeClaimRetentionPolicy: fields({ whenScaled: text }),
       selector: fields({ matchLabels: textMap }),
       template: podTemplate(),
       volumeClaimTemplates: list({ metadata: fields({ name: text }) }),
@@ -49,9 +62,14 @@ function workload() {
       replicas: count,
       readyReplicas: count,
       updatedReplicas: count,
+      availableReplicas: count,
+      currentRevision: text,
+      updateRevision: text,
       desiredNumberScheduled: optionalCount,
       currentNumberScheduled: count,
+      updatedNumberScheduled: count,
       numberReady: count,
+      numberAvailable: count,
       active: count,
       succeeded: count,
     }),
@@ -64,16 +82,41 @@ export const STATEFUL_SETS = defineKind('apps/v1', 'statefulSets', workload);
 export const REPLICA_SETS = defineKind('apps/v1', 'replicaSets', workload);
 export const JOBS = defineKind('batch/v1', 'jobs', workload);
 
-export const CRON_JOBS = defineKind('batch/v1', 'cronJobs', () => ({
-  metadata: metadata(),
-  spec: fields({ suspend: flag }),
-}));
+export const CRON_JOBS = defineKind('batch/v1', 'cronJobs', () => {
+  const pod = fields({ volumes: list({ persistentVolumeClaim: fields({ claimName: optionalText }) }) });
+
+  return {
+    metadata: metadata(),
+    spec: fields({ suspend: flag, jobTemplate: fields({ spec: fields({ template: fields({ spec: pod }) }) }) }),
+  };
+});
 
 export type WorkloadObject = ObjectOf<typeof DEPLOYMENTS>;
+
+/** Parses a Deployment, a DaemonSet or a StatefulSet, which share one schema. */
+export function parseWorkload(object: Manifest): WorkloadObject {
+  return DEPLOYMENTS.parse(object);
+}
 
 /** The Deployments, DaemonSets and StatefulSets of all namespaces. */
 export async function allWorkloads(listOnce: ListOnce): Promise<readonly WorkloadObject[]> {
   return (await Promise.all([listOnce(DEPLOYMENTS), listOnce(DAEMON_SETS), listOnce(STATEFUL_SETS)])).flat();
+}
+
+type Container = NonNullable<NonNullable<WorkloadObject['spec']['template']['spec']>['containers']>[number];
+
+export function containersOf({ spec }: WorkloadObject): readonly Container[] {
+  return spec.template.spec?.containers ?? [];
+}
+
+/** Undefined if the container lacks the environment variable, or takes its value from another object. */
+export function variableOf({ env }: Container, name: string): string | undefined {
+  return env?.findLast((variable) => variable.name === name)?.value ?? undefined;
+}
+
+/** False if a new pod template replaces no pods by itself. */
+export function rollsOut({ spec }: WorkloadObject): boolean {
+  return !spec.paused && spec.updateStrategy.type !== 'OnDelete';
 }
 
 export function wantedPods({ spec, status }: WorkloadObject): number {

@@ -4,13 +4,14 @@
  */
 import { fieldsOf, listField } from '../../base/record.ts';
 import { podName, listPlacedPods, type PlacedPod } from '../drain/pods.ts';
-import { map, objects, text } from '../objects.ts';
+import { listKind } from '../kinds/kind.ts';
+import { map, text } from '../objects.ts';
 import { pauseGitOps, resumeGitOps } from '../pause-gitops.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
 import { claimAddress, listClaimUsers } from './local-path-claims.ts';
 import { isPlacementPod } from './placement-pods.ts';
-import { DEPLOYMENTS, podCounts } from '../kinds/workloads.ts';
+import { CRON_JOBS, parseWorkload, podCounts } from '../kinds/workloads.ts';
 
 /** The field of `spec` that stops each kind, and its value then. */
 const STOPPABLE = {
@@ -89,13 +90,9 @@ async function listCronJobsUsing(
   claims: readonly string[],
   options: KubernetesCallOptions,
 ): Promise<readonly ClaimUse[]> {
-  const { apiVersion, plural } = STOPPABLE.CronJob;
-
-  return (await server.list({ apiVersion, plural }, options)).flatMap((job) => {
-    const { namespace, name } = job.metadata;
-    const pod = map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
-    const mounted = objects(pod['volumes'])
-      .map((volume) => `${namespace}/${text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? ''}`)
+  return (await listKind(server, CRON_JOBS, options)).flatMap(({ metadata: { namespace, name }, spec }) => {
+    const mounted = spec.jobTemplate.spec.template.spec.volumes
+      .map(({ persistentVolumeClaim: { claimName = '' } }) => `${namespace}/${claimName}`)
       .filter((claim) => claims.includes(claim));
 
     return mounted.length > 0 ? { title: `CronJob ${namespace}/${name}`, claims: mounted } : [];
@@ -106,16 +103,17 @@ function obstacleOf(title: string, workload: LiveObject | undefined): UseObstacl
   const hint = 'Stop its pods yourself, and keep the PVC. Then run this again.';
   if (workload === undefined) return { why: `${title} cannot be scaled down`, hint, isOperated: !BUILT_IN.test(title) };
 
-  if (text(map(map(workload, 'spec'), 'persistentVolumeClaimRetentionPolicy'), 'whenScaled') === 'Delete')
+  const { metadata, spec } = parseWorkload(workload);
+  if (spec.persistentVolumeClaimRetentionPolicy.whenScaled === 'Delete')
     return {
       why: `${title} would delete its PVCs if it were scaled down`,
       hint: 'Set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain`, and run this again.',
     };
 
-  const owner = objects(workload.metadata['ownerReferences']).find((reference) => reference['controller'] === true);
+  const owner = metadata.ownerReferences.find(({ controller }) => controller);
   if (owner === undefined) return undefined;
 
-  const operator = `${text(owner, 'kind')} ${text(owner, 'name')}`;
+  const operator = `${owner.kind} ${owner.name}`;
   return { why: `${title} belongs to the ${operator}, whose operator would start it again`, hint, isOperated: true };
 }
 
@@ -217,7 +215,7 @@ export async function listLingeringPods(
   const titles = Object.keys(workloads).filter((title) => stoppableKind(title) === STOPPABLE.Deployment);
 
   const lists = (await findWorkloads(server, titles, options))
-    .filter(({ object }) => map(object, 'spec')['replicas'] === 0)
+    .filter(({ object }) => parseWorkload(object).spec.replicas === 0)
     .map(async ({ title, address: { namespace = '' } }) =>
       (await listPlacedPods(server, options, { namespace }))
         .filter((pod) => titleOf(pod) === title && hosts.includes(pod.node ?? ''))
@@ -246,7 +244,7 @@ export async function readStoppedWork(
   const record = await getRecord(server, RECORDS.stopped, options);
   if (record === undefined) return undefined;
 
-  const work = fieldsOf(JSON.parse(text(map(record, 'data'), 'work') ?? '{}'));
+  const work = fieldsOf(JSON.parse(record.data['work'] ?? '{}'));
   const claims = Object.entries(map(work, 'claims')).map(([claim, entry]) => {
     const fields = fieldsOf(entry);
     return [claim, { uid: text(fields, 'uid') ?? '', manifest: text(fields, 'manifest') ?? '{}' }] as const;
@@ -267,7 +265,7 @@ export async function listUnreadyWorkloads(
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
   return (await findWorkloads(server, titles, options)).flatMap(({ title, field, object }) => {
-    const { desired, ready } = podCounts(DEPLOYMENTS.parse(object));
+    const { desired, ready } = podCounts(parseWorkload(object));
     return field === 'replicas' && ready < desired ? title : [];
   });
 }

@@ -103,6 +103,8 @@ const OUTDATED_CHAIN: Consent = {
 
 async function installsFromCheckout({ cluster, tools }: RunDeps, signal: AbortSignal): Promise<boolean> {
   if (recipesOf(cluster).some(({ item }) => item !== undefined)) return true;
+
+  // A CNI that cannot be read from Git is installed with the file's values, and the plan warns of that.
   return (await tools.cniInGit?.(signal).catch(() => undefined))?.kind === 'held';
 }
 

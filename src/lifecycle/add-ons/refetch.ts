@@ -58,7 +58,7 @@ async function refetchRoots(
     roots.some((line) => line.startsWith(`${objectText(reference)}:`)),
   );
   await requestSync(server, failed, new Date(clock.now()).toISOString(), signal);
-  const [advice] = failed.flatMap(({ live }) => fetchAdvice(cluster, live) ?? []);
+  const [advice] = failed.flatMap(({ source }) => fetchAdvice(cluster, source) ?? []);
 
   return advice && `${remedyText(fetchRemedy(advice))} A changed file or secret needs a new \`ichor apply\`.`;
 }
@@ -72,9 +72,10 @@ export async function refetchBeforeChecks({ parts: { tools, clock }, input, sign
 
   using limit = withDeadline(clock, RETRY_INTERVAL_MS, signal);
   try {
-    const refused = (await readFailedSources(server, limit.signal)).filter(({ live }) => fetchFailureOf(live));
+    const refused = (await readFailedSources(server, limit.signal)).filter(({ source }) => fetchFailureOf(source));
     await syncNow(server, refused, clock, limit.signal);
   } catch {
+    // The checks that follow read the same objects, and report a failed read.
     signal.throwIfAborted();
   }
 }

@@ -4,10 +4,11 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { configReaders } from '../../kubernetes/addons/stale-pods.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { CONFIG_MAPS } from '../../kubernetes/kinds/config.ts';
+import { containersOf, DAEMON_SETS, variableOf, type WorkloadObject } from '../../kubernetes/kinds/workloads.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import { fieldsBelow, matchSettings, anyOf } from '../../talos/settings/setting.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { wouldBeRefused } from '../core/plan/refusal.ts';
@@ -73,22 +74,18 @@ async function readClients(server: ObjectServer, signal: AbortSignal): Promise<r
 
   return sets.flatMap((set) => {
     const configs = readers.find(({ workload }) => workload === set)?.configs ?? [];
-    const servers = configs.flatMap(({ data }) => [
-      ...Object.values(data ?? {})
-        .join('\n')
-        .matchAll(LOOPBACK_SERVER),
-    ]);
-    const ports = [...portsInEnvironment(set), ...servers.map(([, port]) => Number(port))];
+    const contents = configs.flatMap((config) => Object.values(CONFIG_MAPS.parse(config).data));
+    const servers = [...contents.join('\n').matchAll(LOOPBACK_SERVER)];
+    const ports = [...portsInEnvironment(DAEMON_SETS.parse(set)), ...servers.map(([, port]) => Number(port))];
 
     return ports.map((port) => ({ name: set.metadata.name, port }));
   });
 }
 
-function portsInEnvironment(set: LiveObject): readonly number[] {
-  return listAt(set, 'spec', 'template', 'spec', 'containers').flatMap((container) => {
-    const variables = new Map(listAt(container, 'env').map((one) => [textAt(one, 'name'), textAt(one, 'value') ?? '']));
-    const port = Number(variables.get('KUBERNETES_SERVICE_PORT'));
+function portsInEnvironment(set: WorkloadObject): readonly number[] {
+  return containersOf(set).flatMap((container) => {
+    const port = Number(variableOf(container, 'KUBERNETES_SERVICE_PORT'));
 
-    return LOOPBACK.has(variables.get('KUBERNETES_SERVICE_HOST') ?? '') && port > 0 ? port : [];
+    return LOOPBACK.has(variableOf(container, 'KUBERNETES_SERVICE_HOST') ?? '') && port > 0 ? port : [];
   });
 }

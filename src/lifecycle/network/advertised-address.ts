@@ -3,19 +3,14 @@
  * before it has updated the Node. The Service `kubernetes` then sends a share of all connections to the old address.
  */
 import { monotonic } from '../../base/system.ts';
-import { objects } from '../../kubernetes/objects.ts';
+import { getKind } from '../../kubernetes/kinds/kind.ts';
+import { ENDPOINT_SLICES } from '../../kubernetes/kinds/services.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
-import { textsAt } from '../../talos/effective/accessors.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 import type { Step } from '../core/step/step.ts';
 
-const API_ENDPOINTS = {
-  apiVersion: 'discovery.k8s.io/v1',
-  plural: 'endpointslices',
-  namespace: 'default',
-  name: 'kubernetes',
-} as const;
+const API_ENDPOINTS = { namespace: 'default', name: 'kubernetes' } as const;
 
 /** An address that outlasts this is set in the config, and the doctor reports it. */
 const PATIENCE_MS = 3 * 60_000;
@@ -30,8 +25,8 @@ export async function stopAdvertising(
   { clock, signal, report }: Pick<StepContext, 'clock' | 'signal' | 'report'>,
 ): Promise<boolean> {
   const { from } = step.args;
-  const slice = await server.get(API_ENDPOINTS, { signal });
-  if (!objects(slice?.['endpoints']).some((endpoint) => textsAt(endpoint, 'addresses').includes(from))) return true;
+  const slice = await getKind(server, ENDPOINT_SLICES, API_ENDPOINTS, { signal });
+  if (slice?.endpoints.some(({ addresses }) => addresses.includes(from)) !== true) return true;
 
   const restartedAt = restartTimes.get(step);
   if (restartedAt !== undefined) return monotonic(clock) - restartedAt > PATIENCE_MS;

@@ -2,8 +2,9 @@
 import { messageOf } from '../../base/errors.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import { map, number, objects, text } from '../../kubernetes/objects.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { SERVICES, type Service } from '../../kubernetes/kinds/services.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { contains, parseCidr } from '../../spec/ip.ts';
@@ -40,7 +41,7 @@ export async function findCutNodePorts(
 
   let ports: readonly NodePort[];
   try {
-    ports = (await server.list({ apiVersion: 'v1', plural: 'services' }, { signal })).flatMap(nodePortsOf);
+    ports = (await listKind(server, SERVICES, { signal })).flatMap(nodePortsOf);
   } catch (reason) {
     signal.throwIfAborted();
     return [
@@ -92,15 +93,12 @@ function staysOpen(nodes: string, ports: string): Finding {
   };
 }
 
-function nodePortsOf(service: LiveObject): readonly NodePort[] {
-  const name = visibleText(`${service.metadata.namespace ?? 'default'}/${service.metadata.name}`);
+function nodePortsOf(service: Service): readonly NodePort[] {
+  const name = visibleText(namespacedName(service));
 
-  return objects(map(service, 'spec')['ports']).flatMap((entry) => {
-    const port = number(entry, 'nodePort');
-    return port === undefined
-      ? []
-      : { service: name, protocol: (text(entry, 'protocol') ?? 'TCP').toLowerCase(), port };
-  });
+  return service.spec.ports.flatMap(({ nodePort, protocol }) =>
+    nodePort === undefined ? [] : { service: name, protocol: protocol.toLowerCase(), port: nodePort },
+  );
 }
 
 function nameOf({ port, protocol, service }: NodePort): string {

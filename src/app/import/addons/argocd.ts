@@ -1,13 +1,16 @@
 /** Reads a running Argo CD as the value of `gitops.argocd`. */
 import type { Fields } from '../../../base/record.ts';
 import { ownerOf } from '../../../kubernetes/addons/owner.ts';
-import { objectName } from '../../../kubernetes/installations.ts';
+import { APPLICATIONS, sourcesIn } from '../../../kubernetes/kinds/argocd.ts';
+import { decodedData, SECRETS, type Secret } from '../../../kubernetes/kinds/config.ts';
+import { titleOf } from '../../../kubernetes/kinds/fields.ts';
+import { listKind } from '../../../kubernetes/kinds/kind.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
-import { listAt, mapAt, textAt, valueAt } from '../../../talos/effective/accessors.ts';
+import { listAt, mapAt } from '../../../talos/effective/accessors.ts';
 import { repositoryKeys } from './git-login.ts';
 import { publicValues, withoutValues } from './public-values.ts';
-import { imageVersion, readData, secretData, type AddonReading } from './reading.ts';
+import { imageVersion, readData, type AddonReading } from './reading.ts';
 import { mirrorKeys, noteRenamedRelease, readRunningChart } from './running-chart.ts';
 import { releaseNameOf } from '../../../kubernetes/addons/observe.ts';
 import { helmReleaseName } from '../../../spec/schema/document.ts';
@@ -19,19 +22,16 @@ const LOGIN_KEYS = new Set(['type', 'name', 'project', 'url', 'username', 'passw
 export async function readArgoCd(reading: AddonReading, controller: LiveObject): Promise<Fields> {
   const { server, signal, note } = reading;
   const { namespace = 'argocd' } = controller.metadata;
-  const typed = async (type: string) =>
-    server.list(
-      { apiVersion: 'v1', plural: 'secrets', namespace, labelSelector: `${SECRET_TYPE}=${type}` },
-      { signal },
-    );
+  const typed = (type: string) =>
+    listKind(server, SECRETS, { signal }, { namespace, labelSelector: `${SECRET_TYPE}=${type}` });
   const [repositories, templates, clusters] = await Promise.all([
     typed('repository'),
     typed('repo-creds'),
     typed('cluster'),
   ]);
-  const local = clusters.find((secret) => secretData(secret)['server'] === 'https://kubernetes.default.svc');
+  const local = clusters.find((secret) => decodedData(secret)['server'] === 'https://kubernetes.default.svc');
   const root = rootApplication(reading);
-  const login = root && loginFor(textAt(applicationSource(root), 'repoURL') ?? '', repositories, templates);
+  const login = root && loginFor(repositoryOf(root), repositories, templates);
   const others = [...repositories, ...templates, ...clusters].filter(
     (secret) => secret !== local && (secret !== login || templates.includes(secret)),
   );
@@ -39,14 +39,14 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
   if (others.length > 0)
     note(
       'check',
-      others.map(objectName).join(', '),
+      others.map(titleOf).join(', '),
       'the cluster file has only the credentials of the root repository; list these Secrets under `keep.secrets` unless they are in Git',
     );
 
-  const marks = (kind: string) =>
+  const marks = (kind: 'labels' | 'annotations') =>
     publicValues(
       reading,
-      withoutValues(mapAt(local, 'metadata', kind), (name) =>
+      withoutValues(local?.metadata[kind] ?? {}, (name) =>
         /^[^/]*(argoproj\.io|kubernetes\.io|helm\.sh|ichor[^/]*)\//.test(name),
       )[0],
     );
@@ -100,7 +100,7 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
     .map(({ object }) => object)
     .filter(isLocal);
   const parents = roots.filter((root) =>
-    listAt(root, 'status', 'resources').some((one) => /^Application(Set)?$/.test(textAt(one, 'kind') ?? '')),
+    APPLICATIONS.parse(root).status.resources.some(({ kind }) => /^Application(Set)?$/.test(kind)),
   );
   const [root] = [roots, parents].find(({ length }) => length === 1) ?? [];
 
@@ -115,26 +115,27 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
 }
 
 function isLocal(application: LiveObject): boolean {
-  const { server, name } = mapAt(application, 'spec', 'destination');
+  const { server, name } = APPLICATIONS.parse(application).spec.destination;
   return server === 'https://kubernetes.default.svc' || name === 'in-cluster';
 }
 
-function applicationSource(application: LiveObject): Fields {
-  return mapAt(listAt(application, 'spec', 'sources')[0] ?? valueAt(application, 'spec', 'source'));
+function repositoryOf(application: LiveObject): string {
+  return sourcesIn(APPLICATIONS.parse(application).spec)[0]?.repoURL ?? '';
+}
+
+/** The source with all its settings, so that the report can name those that the import loses. */
+function wholeSource(application: LiveObject): Fields {
+  return mapAt(listAt(application, 'spec', 'sources')[0] ?? mapAt(application, 'spec', 'source'));
 }
 
 /** As in Argo CD, the repository's own login wins over the template with the longest matching URL. */
-function loginFor(
-  repo: string,
-  repositories: readonly LiveObject[],
-  templates: readonly LiveObject[],
-): LiveObject | undefined {
+function loginFor(repo: string, repositories: readonly Secret[], templates: readonly Secret[]): Secret | undefined {
   const plain = (url = ''): string =>
     url
       .trim()
       .toLowerCase()
       .replace(/(\.git)?\/*$/, '');
-  const urlOf = (secret: LiveObject): string => plain(secretData(secret)['url']);
+  const urlOf = (secret: Secret): string => plain(decodedData(secret)['url']);
   const fitting = [
     ...repositories.filter((secret) => urlOf(secret) === plain(repo)),
     ...templates
@@ -142,40 +143,40 @@ function loginFor(
       .toSorted((one, other) => urlOf(other).length - urlOf(one).length),
   ];
 
-  return (
-    fitting.find((secret) => Object.keys(secretData(secret)).some((key) => /password|Key$/.test(key))) ?? fitting[0]
-  );
+  return fitting.find((secret) => Object.keys(secret.data).some((key) => /password|Key$/.test(key))) ?? fitting[0];
 }
 
 interface Sync {
   readonly root: LiveObject;
-  readonly login: LiveObject | undefined;
+  readonly login: Secret | undefined;
   readonly controller: LiveObject;
 }
 
 async function readSync(reading: AddonReading, { root, login, controller }: Sync): Promise<Fields> {
   const { note } = reading;
-  const source = applicationSource(root);
-  const repo = textAt(source, 'repoURL') ?? '';
-  const data = secretData(login ?? {});
+  const [source] = sourcesIn(APPLICATIONS.parse(root).spec);
+  const repo = source?.repoURL ?? '';
+  const data = login === undefined ? {} : decodedData(login);
   const unread = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key));
   if (login !== undefined && unread.length > 0)
-    note('lost', `${unread.join(', ')} of ${objectName(login)}`, '`credentials` takes only a password or an SSH key');
+    note('lost', `${unread.join(', ')} of ${titleOf(login)}`, '`credentials` takes only a password or an SSH key');
   const lost = new Set(
-    leavesOf(source).flatMap(([name]) => (IMPORTABLE_FIELDS.has(name) ? [] : name.split('.').slice(0, 2).join('.'))),
+    leavesOf(wholeSource(root)).flatMap(([name]) =>
+      IMPORTABLE_FIELDS.has(name) ? [] : name.split('.').slice(0, 2).join('.'),
+    ),
   );
 
   if (lost.size > 0)
     note(
       'lost',
-      `${[...lost].join(', ')} of ${objectName(root)}`,
+      `${[...lost].join(', ')} of ${titleOf(root)}`,
       'the cluster file has no key for this setting, so a rebuild renders the Git folder without it',
     );
 
   if (ownerOf(root).kind !== 'ichor')
     note(
       'changed',
-      objectName(root),
+      titleOf(root),
       'a rebuild recreates this Application as `cluster`, in the project `default`; it then syncs into `argocd` automatically, without pruning',
     );
 
@@ -193,8 +194,8 @@ async function readSync(reading: AddonReading, { root, login, controller }: Sync
 
   return {
     ...repositoryKeys(repo, { ...data, sshKey: data['sshPrivateKey'], knownHosts }),
-    path: source['path'],
-    revision: source['targetRevision'] || undefined,
-    recurse: valueAt(source, 'directory', 'recurse') || undefined,
+    path: source?.path,
+    revision: source?.targetRevision || undefined,
+    recurse: source?.directory.recurse || undefined,
   };
 }

@@ -1,7 +1,7 @@
 /** Derives Cilium's chart values from the rendered objects, for installs that leave no Helm release. */
 import { merge } from '../../../base/merge.ts';
 import { fieldsOf, type Fields } from '../../../base/record.ts';
-import { listAt, textAt } from '../../../talos/effective/accessors.ts';
+import { containersOf, variableOf, type WorkloadObject } from '../../../kubernetes/kinds/workloads.ts';
 import type { Data } from './reading.ts';
 
 /** Maps each key of the cilium-config ConfigMap to the name and default of its chart value. The default also determines the type. */
@@ -54,13 +54,9 @@ const SETTINGS: Readonly<Record<string, readonly [name: string, byDefault: strin
   };
 
 /** `deployments` lists the names of the Deployments in the agent's namespace. */
-export function valuesFromObjects(config: Data, agent: Fields, deployments: readonly string[]): Fields {
-  const [container] = listAt(agent, 'spec', 'template', 'spec', 'containers');
-  const variable = (name: string): string | undefined =>
-    textAt(
-      listAt(container, 'env').find((entry) => textAt(entry, 'name') === name),
-      'value',
-    );
+export function valuesFromObjects(config: Data, agent: WorkloadObject, deployments: readonly string[]): Fields {
+  const [container] = containersOf(agent);
+  const variable = (name: string): string | undefined => container && variableOf(container, name);
   const cipher = ['wireguard', 'ipsec'].find((type) => config[`enable-${type}`] === 'true');
   const named = {
     ...Object.fromEntries(

@@ -2,9 +2,12 @@
 import { merge } from '../../../base/merge.ts';
 import type { Fields } from '../../../base/record.ts';
 import { ownerOf } from '../../../kubernetes/addons/owner.ts';
+import { listInAnyVersion } from '../../../kubernetes/installations.ts';
+import { CALICO_INSTALLATIONS } from '../../../kubernetes/kinds/calico.ts';
+import { parseWorkload } from '../../../kubernetes/kinds/workloads.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { valuesNeedingCrds } from '../../../spec/lint/cilium-values.ts';
-import { mapAt, textAt, valueAt } from '../../../talos/effective/accessors.ts';
+import { textAt, valueAt } from '../../../talos/effective/accessors.ts';
 import { crdSourcesFor } from '../chain/charts.ts';
 import { valuesFromObjects } from './cilium-config.ts';
 import { publicValues, withoutValues } from './public-values.ts';
@@ -86,7 +89,7 @@ async function derivedValues(reading: AddonReading, agent: LiveObject): Promise<
 
   return valuesFromObjects(
     await readData(reading, 'configmaps', agent, 'cilium-config'),
-    agent,
+    parseWorkload(agent),
     deployments.map(({ metadata }) => metadata.name),
   );
 }
@@ -103,7 +106,7 @@ function chartDefaults({ kubernetes }: AddonReading, values: Fields): Fields {
 }
 
 async function readCalico(reading: AddonReading, { workload }: Agent): Promise<Fields> {
-  const installation = (await reading.list('operator.tigera.io', 'installations')).find(
+  const installation = (await listInAnyVersion(reading.list, CALICO_INSTALLATIONS)).find(
     ({ metadata }) => metadata.name === 'default',
   );
 
@@ -115,9 +118,8 @@ async function readCalico(reading: AddonReading, { workload }: Agent): Promise<F
     );
 
   await noteOwnObjects(reading, 'crd.projectcalico.org', ['felixconfigurations', 'bgpconfigurations', 'bgppeers']);
-  const version =
-    textAt(installation, 'status', 'calicoVersion')?.replace(/^v/, '') ?? versionOrNote(reading, workload);
-  return { calico: { version, values: publicValues(reading, mapAt(installation, 'spec')) } };
+  const version = installation?.status.calicoVersion?.replace(/^v/, '') ?? versionOrNote(reading, workload);
+  return { calico: { version, values: publicValues(reading, installation?.spec ?? {}) } };
 }
 
 const REPOSITORIES: Readonly<Record<string, string>> = {

@@ -1,8 +1,9 @@
 /** Reads a running Flux as the value of `gitops.flux`. */
-import type { Fields } from '../../../base/record.ts';
-import { objectName, resolveFluxReference } from '../../../kubernetes/installations.ts';
+import { fieldsOf, type Fields } from '../../../base/record.ts';
+import { listInAnyVersion, resolveFluxReference } from '../../../kubernetes/installations.ts';
+import { titleOf } from '../../../kubernetes/kinds/fields.ts';
+import { GIT_REPOSITORIES, KUSTOMIZATIONS, type FluxSource } from '../../../kubernetes/kinds/flux.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
-import { mapAt, textAt } from '../../../talos/effective/accessors.ts';
 import { repositoryKeys } from './git-login.ts';
 import { importedSecret, readData, type AddonReading } from './reading.ts';
 
@@ -45,28 +46,26 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   return {
     version,
     ...(root && (await readSync(reading, root))),
-    ageKey: importedSecret('FLUX_AGE_KEY', await readAgeKey(reading, root ?? controller)),
+    ageKey: importedSecret('FLUX_AGE_KEY', await readAgeKey(reading, root, controller)),
   };
 }
 
 async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields> {
   const { note, list } = reading;
-  const source = resolveFluxReference(
-    mapAt(root, 'spec', 'sourceRef'),
-    root,
-    await list('source.toolkit.fluxcd.io', 'gitrepositories'),
-  );
-  const revision = branchOf(mapAt(source, 'spec', 'ref'));
+  const { sourceRef, path } = KUSTOMIZATIONS.parse(root).spec;
+  const source = resolveFluxReference(sourceRef, root, await list('source.toolkit.fluxcd.io', 'gitrepositories'));
+  const repository = source && GIT_REPOSITORIES.parse(source).spec;
+  const revision = repository && branchOf(repository.ref);
   if (source === undefined || revision === undefined) {
     note(
       'lost',
-      objectName(root),
+      titleOf(root),
       'the cluster file can only follow a branch of a Git repository, and this source is not a branch',
     );
     return {};
   }
 
-  const secret = textAt(source, 'spec', 'secretRef', 'name');
+  const secret = repository?.secretRef.name;
   const data = await readData(reading, 'secrets', source, secret);
   const others = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key) || (key === 'password' && 'identity' in data));
 
@@ -79,42 +78,44 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
 
   noteOtherSecret(reading, secret, NAME);
   for (const object of [source, root]) {
-    const lost = Object.entries(mapAt(object, 'spec')).flatMap(([key, value]) =>
+    const lost = Object.entries(fieldsOf(object['spec'])).flatMap(([key, value]) =>
       IMPORTABLE_FIELDS.has(key) || value === false ? [] : key,
     );
 
     if (lost.length > 0)
       note(
         'lost',
-        `${lost.join(', ')} of ${objectName(object)}`,
+        `${lost.join(', ')} of ${titleOf(object)}`,
         'a rebuild restores these fields only if the object is in Git',
       );
 
-    if (object.metadata.name !== NAME) note('changed', objectName(object), `a rebuild names it ${NAME}`);
+    if (object.metadata.name !== NAME) note('changed', titleOf(object), `a rebuild names it ${NAME}`);
   }
 
   const login = { ...data, sshKey: data['identity'], knownHosts: data['known_hosts'] };
   return {
-    ...repositoryKeys(textAt(source, 'spec', 'url') ?? '', login),
-    path: textAt(root, 'spec', 'path')?.replace(/^\.\//, '') || undefined,
+    ...repositoryKeys(repository?.url ?? '', login),
+    path: path?.replace(/^\.\//, '') || undefined,
     revision,
   };
 }
 
 /** In Flux, commit, name, semver and tag take precedence over the branch. The default branch is master. */
-function branchOf({ commit, name, semver, tag, branch }: Fields): string | undefined {
+function branchOf({ commit, name, semver, tag, branch }: FluxSource['spec']['ref']): string | undefined {
   if (commit) return undefined;
-  if (name) return /^refs\/heads\/(.+)/.exec(String(name))?.[1];
-  return semver || tag ? undefined : String(branch || 'master');
+  if (name) return /^refs\/heads\/(.+)/.exec(name)?.[1];
+  return semver || tag ? undefined : branch || 'master';
 }
 
 /** Reads Flux's age keys. Checks every Kustomization, because often only the root's children use decryption. The Secret defaults to `sops-age`. */
-async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<string> {
-  const all = [root, ...(await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'))];
-  const [name = 'sops-age', ...more] = new Set(
-    all.flatMap((one) => textAt(one, 'spec', 'decryption', 'secretRef', 'name') ?? []),
-  );
-  const entries = Object.entries(await readData(reading, 'secrets', root, name));
+async function readAgeKey(
+  reading: AddonReading,
+  root: LiveObject | undefined,
+  controller: LiveObject,
+): Promise<string> {
+  const all = [root && KUSTOMIZATIONS.parse(root), ...(await listInAnyVersion(reading.list, KUSTOMIZATIONS))];
+  const [name = 'sops-age', ...more] = new Set(all.flatMap((one) => one?.spec.decryption.secretRef.name ?? []));
+  const entries = Object.entries(await readData(reading, 'secrets', root ?? controller, name));
   const keys = entries.filter(([key]) => key.endsWith('.agekey'));
   const lost = [...(keys.length < entries.length ? [name] : []), ...more];
 

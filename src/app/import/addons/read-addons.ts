@@ -2,7 +2,8 @@
 import { manifestsInstall } from '../../../addons/reinstalled.ts';
 import { listWorkloads, runningProducts, type RunningProduct } from '../../../kubernetes/addons/observe.ts';
 import { ownerOf } from '../../../kubernetes/addons/owner.ts';
-import { kindLister, listInstallations, objectName } from '../../../kubernetes/installations.ts';
+import { kindLister, listInstallations } from '../../../kubernetes/installations.ts';
+import { titleOf } from '../../../kubernetes/kinds/fields.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
@@ -29,7 +30,7 @@ export async function readAddons(
   const workloads = await listWorkloads(server, { signal });
   const { networkAgents, gitOpsTools } = runningProducts(workloads);
   const withWorkload = (running: RunningProduct): readonly ProductWithWorkload[] =>
-    workloads.filter((one) => objectName(one) === running.object).map((workload) => ({ ...running, workload }));
+    workloads.filter((one) => titleOf(one) === running.object).map((workload) => ({ ...running, workload }));
   const notes: ImportNote[] = [];
   const readingOf = (place: string): AddonReading => ({
     server,

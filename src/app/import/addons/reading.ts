@@ -1,11 +1,12 @@
 /** Shared helpers for reading a running cluster's add-ons. */
-import type { Fields } from '../../../base/record.ts';
+import { mainImageOf } from '../../../kubernetes/addons/observe.ts';
 import type { Installation, ListKind } from '../../../kubernetes/installations.ts';
-import { texts } from '../../../kubernetes/objects.ts';
-import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
+import { CONFIG_MAPS, decodedData, SECRETS } from '../../../kubernetes/kinds/config.ts';
+import { getKind } from '../../../kubernetes/kinds/kind.ts';
+import { parseWorkload } from '../../../kubernetes/kinds/workloads.ts';
+import type { LiveObject, Manifest, ObjectServer } from '../../../kubernetes/port.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
-import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 import type { DeployedChart } from '../chain/charts.ts';
 
 export interface AddonReading {
@@ -45,23 +46,19 @@ export type Data = Readonly<Record<string, string>>;
 export async function readData(
   { server, signal }: AddonReading,
   plural: 'configmaps' | 'secrets',
-  beside: LiveObject,
+  beside: Manifest,
   name: string | undefined,
 ): Promise<Data> {
-  const { namespace = 'default' } = beside.metadata;
-  const found =
-    name === undefined ? undefined : await server.get({ apiVersion: 'v1', plural, namespace, name }, { signal });
-  return plural === 'secrets' ? secretData(found ?? {}) : texts(found ?? {}, 'data');
-}
+  if (name === undefined) return {};
 
-export function secretData(secret: Fields): Data {
-  return Object.fromEntries(
-    Object.entries(texts(secret, 'data')).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
-  );
+  const place = { namespace: beside.metadata.namespace ?? 'default', name };
+  if (plural === 'configmaps') return (await getKind(server, CONFIG_MAPS, place, { signal }))?.data ?? {};
+
+  const secret = await getKind(server, SECRETS, place, { signal });
+  return secret === undefined ? {} : decodedData(secret);
 }
 
 /** Returns the version in the image tag of a workload's first container, without its `v`. */
 export function imageVersion(workload: LiveObject): string | undefined {
-  const [container] = listAt(workload, 'spec', 'template', 'spec', 'containers');
-  return /:v?(\d+\.\d+\.\d+[\w.-]*)(?:@|$)/.exec(textAt(container, 'image') ?? '')?.[1];
+  return /:v?(\d+\.\d+\.\d+[\w.-]*)(?:@|$)/.exec(mainImageOf(parseWorkload(workload)))?.[1];
 }

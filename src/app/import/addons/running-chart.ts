@@ -5,8 +5,17 @@ import { isIchorsRevision } from '../../../addons/helm/records.ts';
 import { merge } from '../../../base/merge.ts';
 import type { Fields } from '../../../base/record.ts';
 import { readHelmHistory, runningRevision } from '../../../kubernetes/helm-releases.ts';
-import { deployerOf, objectName, resolveFluxReference } from '../../../kubernetes/installations.ts';
-import type { LiveObject } from '../../../kubernetes/port.ts';
+import { deployerOf, listInAnyVersion, resolveFluxReference } from '../../../kubernetes/installations.ts';
+import { titleOf } from '../../../kubernetes/kinds/fields.ts';
+import {
+  HELM_RELEASES,
+  HELM_REPOSITORIES,
+  KUSTOMIZATIONS,
+  OCI_REPOSITORIES,
+  type FluxRelease,
+} from '../../../kubernetes/kinds/flux.ts';
+import { parseWorkload } from '../../../kubernetes/kinds/workloads.ts';
+import type { LiveObject, Manifest } from '../../../kubernetes/port.ts';
 import type { ChartLocation } from '../../../spec/chart-mirror.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
 import { listAt, mapAt, textAt } from '../../../talos/effective/accessors.ts';
@@ -31,9 +40,8 @@ export async function readRunningChart(
   workload: LiveObject,
   name: string,
 ): Promise<RunningChart | undefined> {
-  const pod = mapAt(workload, 'spec', 'template', 'spec');
-  for (const secret of listAt(pod, 'imagePullSecrets'))
-    reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`', 'Kubernetes');
+  for (const secret of parseWorkload(workload).spec.template.spec?.imagePullSecrets ?? [])
+    reading.note('lost', `the pull Secret ${secret.name}`, 'list it under `keep.secrets`', 'Kubernetes');
 
   // Prefer the Application: after Argo CD takes over, the Helm release remains with stale values.
   const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
@@ -79,8 +87,8 @@ async function fromRelease(
     workload.metadata.annotations ?? {};
   if (release === undefined || namespace === undefined) return undefined;
 
-  const ofFlux = deployerOf(workload, await list('helm.toolkit.fluxcd.io', 'helmreleases'));
-  const storage = textAt(ofFlux, 'spec', 'storageNamespace') ?? ofFlux?.metadata.namespace ?? namespace;
+  const ofFlux = deployerOf(workload, await listInAnyVersion(list, HELM_RELEASES));
+  const storage = ofFlux?.spec.storageNamespace ?? ofFlux?.metadata.namespace ?? namespace;
   const history = await readHelmHistory(server, { name: release, namespace: storage }, { signal });
   const newest = history.at(-1);
   const found = runningRevision(history);
@@ -113,33 +121,34 @@ async function fromRelease(
     values: found.values,
     isInstalledByIchor: isIchorsRevision(found),
     location: ofFlux && (await fluxLocation(reading, ofFlux)),
-    unknown:
-      ofFlux === undefined
-        ? []
-        : [['postRenderers'], ['chart', 'spec', 'valuesFiles']]
-            .filter((path) => listAt(ofFlux, 'spec', ...path).length > 0)
-            .map((path) => `\`${path.join('.')}\` of ${objectName(ofFlux)}`),
+    unknown: ofFlux === undefined ? [] : unreadInputs(ofFlux),
     ...secrets,
   };
 }
 
-async function fluxLocation({ list, note }: AddonReading, release: LiveObject): Promise<ChartLocation | undefined> {
-  const chart = mapAt(release, 'spec', 'chart', 'spec');
-  const sources = await Promise.all(
-    ['helmrepositories', 'ocirepositories'].map((plural) => list('source.toolkit.fluxcd.io', plural)),
-  );
-  const source = resolveFluxReference(
-    { ...mapAt(chart, 'sourceRef'), ...mapAt(release, 'spec', 'chartRef') },
-    release,
-    sources.flat(),
-  );
-  const url = textAt(source, 'spec', 'url');
-  if (url !== undefined && textAt(source, 'spec', 'secretRef', 'name') === undefined)
-    return source?.kind === 'OCIRepository' ? { chart: url } : chartReference(textAt(chart, 'chart') ?? '', url);
+function unreadInputs(release: FluxRelease): readonly string[] {
+  const { postRenderers, chart } = release.spec;
+
+  return Object.entries({ postRenderers, 'chart.spec.valuesFiles': chart.spec.valuesFiles })
+    .filter(([, inputs]) => inputs.length > 0)
+    .map(([field]) => `\`${field}\` of ${titleOf(release)}`);
+}
+
+async function fluxLocation({ list, note }: AddonReading, release: FluxRelease): Promise<ChartLocation | undefined> {
+  const { chart, chartRef } = release.spec;
+  const sources = await Promise.all([
+    listInAnyVersion(list, HELM_REPOSITORIES),
+    listInAnyVersion(list, OCI_REPOSITORIES),
+  ]);
+  const source = resolveFluxReference(chartRef ?? chart.spec.sourceRef, release, sources.flat());
+  if (source?.spec.url !== undefined && source.spec.secretRef.name === undefined)
+    return source.kind === 'OCIRepository'
+      ? { chart: source.spec.url }
+      : chartReference(chart.spec.chart, source.spec.url);
 
   note(
     'lost',
-    `the source of ${objectName(release)}`,
+    `the source of ${titleOf(release)}`,
     'it needs a login or is not a chart repository, so the cluster file uses the public repository',
   );
 
@@ -147,24 +156,20 @@ async function fluxLocation({ list, note }: AddonReading, release: LiveObject): 
 }
 
 /** Finds the values that Flux took from Secrets. The Helm release stores them in plain text. */
-async function fluxSecrets(reading: AddonReading, release: LiveObject): Promise<KnownSecrets> {
-  const secretsIn = (owner: LiveObject, ...path: readonly string[]) =>
+async function fluxSecrets(reading: AddonReading, release: FluxRelease): Promise<KnownSecrets> {
+  const secretsIn = <T extends Readonly<Record<'kind' | 'name', string>>>(owner: Manifest, references: readonly T[]) =>
     Promise.all(
-      listAt(owner, 'spec', ...path)
-        .filter((reference) => textAt(reference, 'kind') === 'Secret')
-        .map(async (reference) => ({
-          reference,
-          data: await readData(reading, 'secrets', owner, textAt(reference, 'name')),
-        })),
+      references
+        .filter(({ kind }) => kind === 'Secret')
+        .map(async (reference) => ({ reference, data: await readData(reading, 'secrets', owner, reference.name) })),
     );
-  const parent = deployerOf(release, await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'));
-  const substituted = parent === undefined ? [] : await secretsIn(parent, 'postBuild', 'substituteFrom');
+  const parent = deployerOf(release, await listInAnyVersion(reading.list, KUSTOMIZATIONS));
+  const substituted = parent === undefined ? [] : await secretsIn(parent, parent.spec.postBuild.substituteFrom);
 
   return {
-    names: (await secretsIn(release, 'valuesFrom')).flatMap(
-      ({ reference, data }) =>
-        textAt(reference, 'targetPath')?.replaceAll(/\\|\[.*/g, '') ??
-        leavesOf(valuesIn(data[textAt(reference, 'valuesKey') ?? 'values.yaml'])).map(([key]) => key),
+    names: (await secretsIn(release, release.spec.valuesFrom)).flatMap(
+      ({ reference: { targetPath, valuesKey = 'values.yaml' }, data }) =>
+        targetPath?.replaceAll(/\\|\[.*/g, '') ?? leavesOf(valuesIn(data[valuesKey])).map(([key]) => key),
     ),
     texts: substituted.flatMap(({ data }) => Object.values(data)),
   };
