@@ -2,9 +2,14 @@
  * Keeps Argo CD and Flux from restoring a suspended budget. Pauses the budget's manager and all its parents, since a parent would unpause its
  * child. The same call saves the old setting in an annotation, so any later run can resume the managers.
  */
+import { IchorError } from '../base/errors.ts';
 import { isRecord } from '../base/record.ts';
 import { ownerOf } from './addons/owner.ts';
 import { changeObject, type ObjectChange } from './change-object.ts';
+import { APPLICATION_SETS, APPLICATIONS } from './kinds/argocd.ts';
+import { titleOf } from './kinds/fields.ts';
+import { HELM_RELEASES, KUSTOMIZATIONS } from './kinds/flux.ts';
+import type { Kind } from './kinds/kind.ts';
 import { map, objects as records, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
@@ -14,8 +19,8 @@ const PAUSED_BY = RECORDS.pausedBy.name;
 
 interface PausableKind {
   readonly kind: string;
-  readonly apiVersion: string;
-  readonly plural: string;
+  /** The objects stay raw, since a pause saves and restores settings that the kind does not declare. */
+  readonly of: Pick<Kind, 'apiVersion' | 'plural'>;
   /** The path in `spec` of the field that controls syncing. */
   readonly path: readonly [string] | readonly [string, string];
   /** The value of the field while it is paused; null: the field is absent. */
@@ -24,35 +29,11 @@ interface PausableKind {
 
 /** Listed in resume order, parents last. */
 const PAUSABLE_KINDS: readonly PausableKind[] = [
-  {
-    kind: 'HelmRelease',
-    apiVersion: 'helm.toolkit.fluxcd.io/v2',
-    plural: 'helmreleases',
-    path: ['suspend'],
-    paused: true,
-  },
-  {
-    kind: 'Kustomization',
-    apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
-    plural: 'kustomizations',
-    path: ['suspend'],
-    paused: true,
-  },
-  {
-    kind: 'Application',
-    apiVersion: 'argoproj.io/v1alpha1',
-    plural: 'applications',
-    path: ['syncPolicy', 'automated'],
-    paused: null,
-  },
+  { kind: 'HelmRelease', of: HELM_RELEASES, path: ['suspend'], paused: true },
+  { kind: 'Kustomization', of: KUSTOMIZATIONS, path: ['suspend'], paused: true },
+  { kind: 'Application', of: APPLICATIONS, path: ['syncPolicy', 'automated'], paused: null },
   // `create-only` still creates Applications, but leaves existing ones alone.
-  {
-    kind: 'ApplicationSet',
-    apiVersion: 'argoproj.io/v1alpha1',
-    plural: 'applicationsets',
-    path: ['syncPolicy', 'applicationsSync'],
-    paused: 'create-only',
-  },
+  { kind: 'ApplicationSet', of: APPLICATION_SETS, path: ['syncPolicy', 'applicationsSync'], paused: 'create-only' },
 ];
 
 interface Manager {
@@ -78,7 +59,7 @@ export async function pauseGitOps(
       const annotations = { [PAUSED]: JSON.stringify(syncSettingToSave(level, object)), [PAUSED_BY]: holder };
       return { annotations, spec: { [field]: inner === undefined ? level.paused : { [inner]: level.paused } } };
     };
-    if (await changeObject(objects, addressOf(level, found), pause, options)) paused.push(nameOf(level, found));
+    if (await changeObject(objects, addressOf(level, found), pause, options)) paused.push(titleOf(found));
   }
 
   return paused;
@@ -92,7 +73,7 @@ export async function resumeGitOps(objects: ObjectServer, options: KubernetesCal
       if (annotationOf(object) === undefined) return undefined;
       const isAsLeft = JSON.stringify(syncFieldValue(level, object)) === JSON.stringify(level.paused);
       return isAsLeft
-        ? { annotations, spec: { [level.path[0]]: restorePatch(level, savedSyncSetting(object)) } }
+        ? { annotations, spec: { [level.path[0]]: restorePatch(level, savedSyncSetting(level, object)) } }
         : { annotations };
     };
     await changeObject(objects, addressOf(level, found), resume, options);
@@ -110,14 +91,14 @@ export async function pausedGitOps(
   objects: ObjectServer,
   options: KubernetesCallOptions,
 ): Promise<readonly PausedGitOps[]> {
-  return (await pausedObjects(objects, options)).map(({ level, object }) => ({
-    object: nameOf(level, object),
+  return (await pausedObjects(objects, options)).map(({ object }) => ({
+    object: titleOf(object),
     by: object.metadata.annotations?.[PAUSED_BY] ?? 'somebody',
   }));
 }
 
 async function pausedObjects(objects: ObjectServer, options: KubernetesCallOptions): Promise<readonly Manager[]> {
-  const lists = await Promise.all(PAUSABLE_KINDS.map((level) => objects.list(level, options)));
+  const lists = await Promise.all(PAUSABLE_KINDS.map((level) => objects.list(selectionOf(level), options)));
   return PAUSABLE_KINDS.flatMap((level, index) =>
     (lists[index] ?? []).flatMap((object) => (annotationOf(object) === undefined ? [] : { level, object })),
   );
@@ -155,7 +136,7 @@ async function managerOf(
 
   const level = PAUSABLE_KINDS.find(({ kind }) => kind === 'Application');
   // An Application outside Argo CD's namespace is tracked as NAMESPACE_NAME.
-  const object = (level === undefined ? [] : await objects.list(level, options)).find(({ metadata }) =>
+  const object = (level === undefined ? [] : await objects.list(selectionOf(level), options)).find(({ metadata }) =>
     [metadata.name, `${metadata.namespace}_${metadata.name}`].includes(owner.application),
   );
 
@@ -171,8 +152,8 @@ async function find(
   const level = PAUSABLE_KINDS.find((one) => one.kind === kind);
   const [namespace = '', name = ''] = place.split('/');
   if (level === undefined || name === '') return undefined;
-  const { apiVersion, plural } = level;
-  const object = await objects.get({ apiVersion, plural, namespace, name }, options);
+
+  const object = await objects.get({ ...selectionOf(level), namespace, name }, options);
   return object === undefined ? undefined : { level, object };
 }
 
@@ -200,18 +181,25 @@ function annotationOf({ metadata }: LiveObject): string | undefined {
   return metadata.annotations?.[PAUSED];
 }
 
-function savedSyncSetting(object: LiveObject): unknown {
+/** Throws if the annotation is damaged. Taking the setting as absent would delete an Application's whole sync policy. */
+function savedSyncSetting({ path: [field] }: PausableKind, object: LiveObject): unknown {
   try {
     return JSON.parse(annotationOf(object) ?? 'null');
   } catch {
-    return null;
+    throw new IchorError(
+      'failed',
+      `${titleOf(object)} cannot be resumed, because its annotation ${PAUSED} is not JSON`,
+      {
+        hint: `Set its \`spec.${field}\` as it was before the pause, and run this again.`,
+      },
+    );
   }
 }
 
-function addressOf({ apiVersion, plural }: PausableKind, { metadata: { namespace, name } }: LiveObject): ObjectAddress {
-  return { apiVersion, plural, name, ...(namespace === undefined ? {} : { namespace }) };
+function selectionOf({ of: { apiVersion, plural } }: PausableKind): Omit<ObjectAddress, 'name'> {
+  return { apiVersion, plural };
 }
 
-function nameOf({ kind }: PausableKind, { metadata: { namespace = '', name } }: LiveObject): string {
-  return `${kind} ${namespace}/${name}`;
+function addressOf(level: PausableKind, { metadata: { namespace, name } }: LiveObject): ObjectAddress {
+  return { ...selectionOf(level), name, ...(namespace === undefined ? {} : { namespace }) };
 }
