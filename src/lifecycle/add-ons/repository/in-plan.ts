@@ -35,7 +35,10 @@ export async function findRepositoryProblems(
 
   const isOfOperator = ({ rule }: Finding): boolean => rule === 'git-operator-with-objects';
   const session = open.some(isOfOperator) ? tools.kubernetes?.() : undefined;
-  const served = session && (await servedApis(session.objects, { signal }).catch(() => undefined));
+
+  // The notice is true of the repository. Only a cluster that is seen to serve the kind makes it needless, so a failed read keeps it.
+  const served = session && (await servedApis(session.objects, { signal }).catch((): readonly string[] => []));
+  signal.throwIfAborted();
 
   return open.filter((one) =>
     isOfOperator(one) ? served?.includes(one.subject ?? '') === false : one.rule !== 'git-key-missing',
