@@ -1,10 +1,11 @@
-/** Maps a cluster's results and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
+/** Maps a cluster's results to alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { withClusterNamed } from '../views/cluster-commands.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { driftOf, driftText, isRollingOut } from './drift.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { isRollingOut } from './drift.ts';
+import { faultsOf, MATCHES_FILE, OBJECT_SYNCED } from './poll-results.ts';
 import { troubleText, type ClusterState, type Problem, type PollResult, type Trouble } from './state.ts';
-import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
+import { isOutdated } from '../../observe/facts/bundle-state.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
 import { remedyText } from '../../health/remedy.ts';
@@ -39,6 +40,7 @@ type PollProblem = Problem & { readonly name: keyof typeof PROBLEMS };
 
 /** Checks that the NodeDown and NodeNotReady alerts already cover. */
 const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready']);
+const RULES_OF_NODE_OBJECTS: readonly string[] = ['node-not-ready', 'node-not-registered'];
 
 /** Lists the cluster's problems. After a failed poll, the last successful poll's problems remain. */
 export function problemsOf(state: ClusterState): readonly Problem[] {
@@ -68,10 +70,6 @@ export function isPlannedOutage({ run }: PollResult, node: string): boolean {
   return run !== undefined && (run.nodes === 'any' || run.nodes.includes(node));
 }
 
-function isNewNode({ evidence }: PollResult, node: string): boolean {
-  return evidence.pending?.newNodes.includes(node) === true;
-}
-
 function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
   return { summary: troubleText(trouble), fix: trouble.hint };
 }
@@ -92,7 +90,8 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
         },
       ]
     : [
-        ...observation.nodes.flatMap((seen) => nodeProblems(result, seen, fix)),
+        ...downProblems(result, fix),
+        ...notReadyProblems(result, fix),
         ...checkProblems(result, fix),
         ...unknownProblems(result, fix),
         ...driftProblems(result, file, hasRollout),
@@ -107,15 +106,17 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
   ];
 }
 
-/** Each failed object has its own alert, so that a standing one hides no later one. The causes name only the first few. */
-function syncProblems({ conditions }: PollResult): readonly PollProblem[] {
-  return syncFaults(conditions).map(({ subject, line, remedy }) => ({
+/** Each failed object has its own alert, so that a standing one hides no later one. */
+function syncProblems(result: PollResult): readonly PollProblem[] {
+  const remedies = new Map(syncFaults(result.conditions).map(({ subject, remedy }) => [subject, remedyText(remedy)]));
+
+  return faultsOf(result, OBJECT_SYNCED).map(({ subject = '', why }) => ({
     name: 'GitOpsNotInSync',
     subject,
     cause: gitopsNotInSync.id,
     severity: 'warning',
-    summary: `${gitopsNotInSync.title}: ${line}`,
-    fix: remedyText(remedy),
+    summary: `${gitopsNotInSync.title}: ${why}`,
+    fix: remedies.get(subject),
   }));
 }
 
@@ -179,44 +180,54 @@ function isHiddenByBundle({ observation }: PollResult, { name, node = '' }: Pick
   const { bundle } = observation;
   if (name === 'NodeDown')
     return isOutdated(bundle, 'talos-ca') && nodeIn(observation, node)?.reached.kind === 'foreign';
-  if (name === 'CheckFailed') return isOutdated(bundle, 'talos-ca') || isOutdated(bundle, 'kubernetes-ca');
-  return name === 'Drift' && outdatedSecrets(bundle).length > 0;
+
+  return name === 'CheckFailed' && (isOutdated(bundle, 'talos-ca') || isOutdated(bundle, 'kubernetes-ca'));
 }
 
-function nodeProblems(
-  result: PollResult,
-  { node, reached, facts }: NodeObservation,
-  fix: string,
-): readonly PollProblem[] {
-  if (isNewNode(result, node)) return [];
+function downProblems(result: PollResult, fix: string): readonly PollProblem[] {
+  return faultsOf(result, 'talos-api').flatMap(({ node, why }) => {
+    if (node === undefined) return [];
 
-  const cause = causeOf(result.causes, ({ nodes }) => nodes.includes(node));
-  const about = {
-    node,
-    cause: cause?.rule,
-    severity: 'critical',
-    fix,
-    isPlanned: isPlannedOutage(result, node),
-  } as const;
-  if (reached.kind !== 'secure') {
-    const line = cause?.nodes.join() === node ? cause : undefined;
-    const why = reached.kind === 'maintenance' ? 'it is in maintenance mode' : reached.why;
-    return [
-      { ...about, name: 'NodeDown', summary: line?.summary ?? `${node} is down: ${why}.`, fix: line?.remedy ?? fix },
-    ];
-  }
+    const cause = causeOf(result.causes, ({ nodes }) => nodes.includes(node));
+    const own = cause?.nodes.join() === node ? cause : undefined;
 
-  const known = valueOf(facts.kubernetesNode);
-  if (known === undefined || known?.ready === true || known?.waitsForCni === true) return [];
+    return {
+      name: 'NodeDown',
+      node,
+      cause: cause?.rule,
+      severity: 'critical',
+      summary: own?.summary ?? `${node} is down: ${why}.`,
+      fix: own?.remedy ?? fix,
+      isPlanned: isPlannedOutage(result, node),
+    };
+  });
+}
 
-  const why = known === null ? 'Kubernetes has no Node for it' : known.why;
-  // Another fault of the node need not be why it is not Ready.
-  const reason = causeOf(
-    result.causes,
-    ({ rule, nodes }) => /^node-not-(ready|registered)$/.test(rule) && nodes.includes(node),
-  );
+/** A Node that waits for a CNI is left to the check of the pod network. */
+function notReadyProblems(result: PollResult, fix: string): readonly PollProblem[] {
+  const faults = new Set(faultsOf(result, 'nodes-ready', ...RULES_OF_NODE_OBJECTS).map(({ node }) => node));
 
-  return [{ ...about, cause: reason?.rule, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
+  return result.observation.nodes.flatMap(({ node, reached, facts }) => {
+    const known = valueOf(facts.kubernetesNode);
+    if (!faults.has(node) || reached.kind !== 'secure' || known?.waitsForCni === true) return [];
+
+    // Another fault of the node need not be why it is not Ready.
+    const cause = causeOf(
+      result.causes,
+      ({ rule, nodes }) => RULES_OF_NODE_OBJECTS.includes(rule) && nodes.includes(node),
+    );
+    const why = known === null ? 'Kubernetes has no Node for it' : (known?.why ?? 'Ready is not True');
+
+    return {
+      name: 'NodeNotReady',
+      node,
+      cause: cause?.rule,
+      severity: 'critical',
+      summary: `${node} is not Ready: ${why}`,
+      fix,
+      isPlanned: isPlannedOutage(result, node),
+    };
+  });
 }
 
 function unknownProblems({ results, run }: PollResult, fix: string): readonly PollProblem[] {
@@ -244,21 +255,13 @@ function checkProblems({ conditions, causes, results, run }: PollResult, fix: st
 }
 
 function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {
-  const { spec, plan, observation, run } = result;
-  const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
-
-  return [...driftOf(plan)]
-    .filter((node) =>
-      node === undefined ? observation.platform?.kind === 'read' : up.has(node) || isNewNode(result, node),
-    )
-    .map((node) => ({ node, difference: driftText(result, node) }))
-    .map(({ node, difference }) => ({
-      name: 'Drift',
-      node,
-      severity: 'warning',
-      summary: `${node ?? spec.name} differs from the file: ${difference}`,
-      difference,
-      fix: `ichor plan ${file}`,
-      isPlanned: run !== undefined || hasRollout,
-    }));
+  return faultsOf(result, MATCHES_FILE).map(({ node, why: difference }) => ({
+    name: 'Drift',
+    node,
+    severity: 'warning',
+    summary: `${node ?? result.spec.name} differs from the file: ${difference}`,
+    difference,
+    fix: `ichor plan ${file}`,
+    isPlanned: result.run !== undefined || hasRollout,
+  }));
 }

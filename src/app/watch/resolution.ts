@@ -1,22 +1,16 @@
 /** Says when an alert ends: when its result is good, or its subject is gone. */
-import { memoizeByObject } from '../../base/once.ts';
 import type { HealthResult } from '../../health/results.ts';
-import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
-import { unsyncedIn } from '../views/gitops.ts';
 import { isUnreachable } from './problems.ts';
-import type { ClusterState, PollResult, Problem } from './state.ts';
+import type { ClusterState, Problem } from './state.ts';
 import { failedReadsOf } from '../../health/overall.ts';
-import { whyIncomplete } from '../../observe/facts/failed-reads.ts';
-
-const DRIFT = 'matches-file';
-const SYNCED = 'object-synced';
+import { MATCHES_FILE, OBJECT_SYNCED, resultsOfPoll } from './poll-results.ts';
 
 /** The result that an alert is about, unless that is the rule in its `cause`. A failed check has its name in `subject`. */
 const RESULT_IDS: Readonly<Record<string, string>> = {
   NodeDown: 'talos-api',
   NodeNotReady: 'nodes-ready',
-  Drift: DRIFT,
-  GitOpsNotInSync: SYNCED,
+  Drift: MATCHES_FILE,
+  GitOpsNotInSync: OBJECT_SYNCED,
 };
 
 /** For a problem that the last poll does not show. Not showing it proves nothing while its result is unknown, or hidden by another fault. */
@@ -46,33 +40,4 @@ function isAbout(result: HealthResult, { node, subject = '', cause }: Problem): 
   const isOfSubject = result.subject === undefined || subject === cause || subjects.includes(result.subject);
 
   return isOfSubject && [undefined, node].includes(result.node);
-}
-
-const resultsOfPoll = memoizeByObject((poll: PollResult): readonly HealthResult[] => [
-  ...poll.results,
-  ...driftResults(poll),
-  ...syncResults(poll),
-]);
-
-/** Lists what could not be compared with the file. */
-function driftResults({ observation }: PollResult): readonly HealthResult[] {
-  const { nodes, bundle } = observation;
-  const why = 'it was not compared with the file';
-  if (outdatedSecrets(bundle).length > 0) return [{ id: DRIFT, state: 'unknown', why }];
-
-  const unread = nodes.filter(({ facts }) => facts.config.kind !== 'read');
-  return [
-    ...unread.map(({ node }): HealthResult => ({ id: DRIFT, node, state: 'unknown', why })),
-    ...(whyIncomplete(observation) === undefined ? [] : [{ id: DRIFT, state: 'unknown' as const, why }]),
-  ];
-}
-
-/** An object that is being tried again may still fail, and a check that could not list the objects proves nothing. */
-function syncResults({ conditions }: PollResult): readonly HealthResult[] {
-  const { state, message: why = '' } = conditions.find(({ name }) => name === 'gitops') ?? {};
-  if (state === undefined || state === 'running' || state === 'failed') return [{ id: SYNCED, state: 'unknown', why }];
-
-  return unsyncedIn(conditions)
-    .filter((object) => object.state !== 'suspended')
-    .map((object) => ({ id: SYNCED, subject: object.object, state: 'unknown', why: object.why }));
 }
