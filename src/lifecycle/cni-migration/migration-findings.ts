@@ -8,13 +8,13 @@ import { isPlannedChange } from '../core/step/step-kind.ts';
 import type { Migration } from './migration.ts';
 
 export function migrationFindings({ flannel: { users, hasAgent }, title, reboots }: Migration): readonly Finding[] {
-  if (reboots.length === 0) return [];
+  if (reboots.length === 0 && !hasAgent) return [];
 
   const { policies = [], stateful = [], webhooks = [] } = users ?? {};
   const findings: Finding[] = [
     {
       ...byRule('cni-migration'),
-      message: `the move from flannel to ${title} is experimental: it was tested with a stand-in for Cilium, not with its agent`,
+      message: `the move from flannel to ${title} is experimental: it was tested only with one control plane and one worker`,
       hint: `The nodes reboot without a drain. Budgets and the gates' commands do not apply, and gates are checked only before the outage.${users === undefined ? ' A plan against the cluster lists the affected workloads and NetworkPolicies.' : ''}`,
     },
   ];

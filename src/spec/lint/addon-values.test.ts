@@ -36,6 +36,7 @@ const NATIVE = 'routingMode: native, autoDirectNodeRoutes: true';
 const ROUTED = `${NATIVE}, enableIPv4Masquerade: false`;
 const DSR = 'loadBalancer: { mode: dsr }';
 const GENEVE_DSR = 'loadBalancer: { mode: hybrid, dsrDispatch: geneve }';
+const MAGLEV = 'loadBalancer: { algorithm: maglev }';
 const NO_CONNTRACK = 'installNoConntrackIptablesRules: true';
 const SKIPS = 'directRoutingSkipUnreachable: true';
 const FIREWALL = 'hostFirewall: { enabled: true }';
@@ -109,6 +110,10 @@ test.each<[keyof typeof FILES, wrong: string, right: string, said: string]>([
     'bpf.masq',
   ],
   ['cilium', 'cluster: { id: 1 }', 'cluster: { id: 1, name: home }', 'cluster.name'],
+  ['cilium', 'cluster: { name: Home_Lab }', 'cluster: { name: home-lab }', 'lower-case'],
+  ['cilium', 'cluster: { id: 300, name: home }', 'cluster: { id: 255, name: home }', 'above 255'],
+  ['cilium', 'ipv4: { enabled: false }', 'ipv4: { enabled: true }', 'ipv6.enabled'],
+  ['cilium', `${MAGLEV}, maglev: { tableSize: 65536 }`, `${MAGLEV}, maglev: { tableSize: 65521 }`, '131071'],
   ['cilium', 'autoDirectNodeRoutes: true', 'autoDirectNodeRoutes: false', 'routingMode'],
   ['cilium', 'gatewayAPI: { enabled: true }, l7Proxy: false', 'gatewayAPI: { enabled: true }', 'l7Proxy'],
   ['cilium with kube-proxy', 'l2announcements: { enabled: true }', '', 'kubeProxy: false'],

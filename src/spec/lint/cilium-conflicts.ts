@@ -1,4 +1,4 @@
-/** The common pairs of Cilium values that its chart or its agent refuses, as of Cilium 1.20.6, and routing that leads nowhere. */
+/** The common Cilium values, and pairs of them, that its chart or its agent refuses, as of Cilium 1.20.6, and routing that leads nowhere. */
 import { valueAt } from '../../talos/effective/accessors.ts';
 import { badValueProblem, type ValuesContext, type ValuesProblem } from './values-problem.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -9,7 +9,11 @@ type Conflict = readonly [value: string, isBroken: boolean, predicate: string];
 
 export function conflictProblems({ cluster, kubernetes, values }: ValuesContext): readonly ValuesProblem[] {
   const read: Read = (name, standard = '') => String(valueAt(values, ...name.split('.')) ?? '') || standard;
-  const conflicts = [...routingConflicts(read, !kubernetes.kubeProxy), ...featureConflicts(read)]
+  const conflicts = [
+    ...routingConflicts(read, !kubernetes.kubeProxy),
+    ...featureConflicts(read),
+    ...invalidValues(read),
+  ]
     .filter(([, isBroken]) => isBroken)
     .map(([value, , predicate]) => badValueProblem(value, `${predicate}, so Cilium does not start`))
     .map((problem) => ({ ...problem, certain: 'always' as const }));
@@ -94,5 +98,32 @@ function featureConflicts(read: Read): readonly Conflict[] {
       read('cluster.id', '0') !== '0' && read('cluster.name', 'default') === 'default',
       'needs a `cluster.name` other than `default`',
     ],
+  ];
+}
+
+const MAGLEV_TABLE_SIZES = [251, 509, 1021, 2039, 4093, 8191, 16_381, 32_749, 65_521, 131_071];
+const CLUSTER_NAME = /^[a-z0-9](?:[-a-z0-9]{0,30}[a-z0-9])?$/;
+
+function invalidValues(read: Read): readonly Conflict[] {
+  const highestId = Number(read('clustermesh.maxConnectedClusters', '255'));
+  const tableSize = Number(read('maglev.tableSize'));
+
+  return [
+    [
+      'ipv4.enabled',
+      read('ipv4.enabled') === 'false' && read('ipv6.enabled') !== 'true',
+      'is false, and `ipv6.enabled` is not true',
+    ],
+    [
+      'maglev.tableSize',
+      read('loadBalancer.algorithm') === 'maglev' && tableSize > 0 && !MAGLEV_TABLE_SIZES.includes(tableSize),
+      `is not one of ${MAGLEV_TABLE_SIZES.join(', ')}`,
+    ],
+    [
+      'cluster.name',
+      !read('cluster.name').includes('${') && !CLUSTER_NAME.test(read('cluster.name', 'default')),
+      'is not a name of at most 32 lower-case letters, digits and hyphens',
+    ],
+    ['cluster.id', Number(read('cluster.id')) > highestId, `is above ${highestId}`],
   ];
 }
