@@ -80,7 +80,11 @@ test('with `maxAge`, status warns once, and neither an empty file nor a daily ba
 test('watch takes one backup a day, and deletes only its own', async () => {
   const fleet = await watchedFleet({ home: 1 });
   const directory = join(fleet.folder, 'state/here/snapshots/home');
-  await fleet.clock.pass(DAY - (fleet.clock.now() % DAY));
+
+  // The test must not run across midnight, nor outlive its certificates.
+  const restOfDay = DAY - (fleet.clock.now() % DAY);
+  if (restOfDay < DAY / 2) await fleet.clock.pass(restOfDay);
+
   const manual = backupName('home', fleet.clock.now() - 90 * DAY, true);
   const older = Array.from({ length: 40 }, (_, days) => dailyBackupName(fleet.clock.now() - (days + 1) * DAY));
   mkdirSync(directory, { recursive: true });
