@@ -132,7 +132,7 @@ test('discover tells the VIP from the address of the machine that has it, wherev
     ),
   );
 
-  expect(found.map((machine) => [machine.address, 'isShared' in machine])).toEqual([
+  expect(found.map((machine) => [machine.address, 'isShared' in machine && machine.isShared === true])).toEqual([
     ['10.0.4.100', true],
     ['10.0.4.101', false],
     ['10.0.4.102', false],
