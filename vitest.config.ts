@@ -49,6 +49,7 @@ export default defineConfig({
           name: 'contract',
           include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'],
           ...inProcess,
+          setupFiles: [...common.setupFiles, ...(isGate() ? ['test/support/take-gate-sample.ts'] : [])],
         },
       },
       {

@@ -108,7 +108,7 @@ export const STAGES: readonly Stage[] = [
 export function gateNotes({ isCi }: Request): readonly string[] {
   if (!isCi) return [];
   return [
-    'The gate runs a sixth of the mistaken-* tables, and of the stage e2e the files in tools/stages/gate.json. `npm test -- --all` runs the rest.',
+    'The gate runs only a sample of most contract files, and only some files of the stage e2e. tools/stages/gate.json lists both. `npm test -- --all` runs the rest.',
   ];
 }
 
