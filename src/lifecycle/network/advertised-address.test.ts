@@ -8,7 +8,8 @@ test.each([
   const containerRestart = vi.fn();
   const containers = async () => [{ id: 'a', name: 'kube-apiserver', isRunning: true }];
   const node = { name: 'cp-3', session: { containers, containerRestart } };
-  const server = { get: async () => ({ endpoints: [{ addresses: ['10.0.0.11'] }, { addresses: [address] }] }) };
+  const endpoints = [{ addresses: ['10.0.0.11'] }, { addresses: [address] }];
+  const server = { get: async () => ({ metadata: { name: 'kubernetes' }, endpoints }) };
   const step = { args: { from: '10.0.0.13' } };
   const given = [];
 
