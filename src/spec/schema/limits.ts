@@ -33,9 +33,10 @@ export const limits = z.strictObject({
   upgradeOnlyControlPlane: z.enum(['ask', 'unattended'], 'expected ask or unattended').optional(),
 });
 
+/** Asks Temporal, which computes the windows. `Intl` also takes abbreviations such as BST. Without Temporal, a plan refuses every window. */
 function isTimeZone(name: string): boolean {
   try {
-    return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone !== '';
+    return typeof Temporal === 'undefined' || new Temporal.ZonedDateTime(0n, name).timeZoneId !== '';
   } catch {
     return false;
   }
