@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
@@ -88,6 +89,11 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
   const content = await decryptFile(resolve(this.cwd, file), identitiesOf(this));
   const to = namedFileOf(flags.to);
   if (to === undefined) {
+    if (!isUtf8(content))
+      throw new IchorError('invalid-input', `${file} does not hold text, so Ichor does not print it`, {
+        hint: 'Write it to a file with `--to FILE`.',
+      });
+
     // Escape control characters only on a terminal.
     const text = new TextDecoder().decode(content);
     this.process.stdout.write(this.process.stdout.isTTY === true ? safeText(text, false) : text);
