@@ -2,7 +2,16 @@ import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { endingText, isMissing, outputOf, runProgram, runProgramSync, type ProgramOptions } from './program.ts';
+import {
+  endingText,
+  isMissing,
+  outputOf,
+  runProgram,
+  runProgramSync,
+  secretCommandFailure,
+  type ProgramOptions,
+} from './program.ts';
+import { IchorError } from './errors.ts';
 import { DeadlineExceeded } from './system.ts';
 
 const shell = (script: string, options?: ProgramOptions) => runProgram('sh', ['-c', script], options);
@@ -88,4 +97,12 @@ test.each([
   ['echo 123456', 'too-much-output', { maxOutputBytes: 2 }],
 ])('a blocking run of `%s` ends as %s', (script, kind, limits) => {
   expect(runProgramSync('sh', ['-c', script], { timeoutMs: 3_600_000, ...limits }).ending.kind).toBe(kind);
+});
+
+test("a secret's command fails with its ending, never with its output, and an interruption stays one", async () => {
+  const failure = await runProgram('sh', ['-c', 'echo hunter2 >&2; exit 3']).then(outputOf).catch(secretCommandFailure);
+  const interruption = new IchorError('interrupted', 'stopped by SIGINT');
+
+  expect(failure).toBe('the command failed: exit code 3');
+  expect(() => secretCommandFailure(interruption)).toThrow(interruption);
 });

@@ -3,6 +3,7 @@ import type * as ChildProcesses from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { renderDuration } from './duration.ts';
+import { IchorError } from './errors.ts';
 import { DeadlineExceeded, timeoutSignal } from './system.ts';
 
 export interface ProgramOptions {
@@ -131,7 +132,24 @@ export function outputOf(result: ProgramResult): string {
   if (exitCodeOf(result) === 0) return stdout;
   if (ending.kind === 'timed-out') throw new DeadlineExceeded(endingText(ending));
 
-  throw new Error(stderr.trim() || endingText(ending));
+  throw new ProgramFailure(stderr.trim() || endingText(ending), ending);
+}
+
+class ProgramFailure extends Error {
+  readonly ending: ProgramEnding;
+
+  constructor(message: string, ending: ProgramEnding) {
+    super(message);
+    this.ending = ending;
+  }
+}
+
+/** Says why a program that prints a secret has failed, without quoting its output. An interruption is thrown again. */
+export function secretCommandFailure(reason: unknown): string {
+  if (reason instanceof IchorError && reason.code === 'interrupted') throw reason;
+  if (reason instanceof DeadlineExceeded) return `the command failed: ${reason.message}`;
+
+  return reason instanceof ProgramFailure ? `the command failed: ${endingText(reason.ending)}` : 'the command failed';
 }
 
 /** Signals the program, and closes its pipes, which its own child processes may keep open. */

@@ -2,6 +2,7 @@
  * Finds age identities in the same sources as `sops` (age/keysource.go). A problem with one source is reported only if no source has a
  * matching key.
  */
+import { secretCommandFailure } from '../base/program.ts';
 import { messageOf } from '../base/errors.ts';
 import { counted } from '../base/plural.ts';
 import { recipientOf } from './age.ts';
@@ -83,8 +84,8 @@ async function readKeySource({ name, read }: KeySource): Promise<Found> {
   try {
     text = await read();
   } catch (reason) {
-    // A command's error includes its output, which may be the key.
-    return { keys: [], summary: `${name} (${name === 'SOPS_AGE_KEY_CMD' ? 'the command failed' : messageOf(reason)})` };
+    const why = name === 'SOPS_AGE_KEY_CMD' ? secretCommandFailure(reason) : messageOf(reason);
+    return { keys: [], summary: `${name} (${why})` };
   }
 
   if (text === undefined) return { keys: [], summary: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };

@@ -2,7 +2,7 @@
  * References to secrets outside of the cluster file: `env`, `file`, `sops`, `exec`. Each is resolved once a run; messages name the
  * reference, never its value.
  */
-import { DeadlineExceeded } from '../base/system.ts';
+import { secretCommandFailure } from '../base/program.ts';
 import { onceFor } from '../base/once.ts';
 import { isAbsolute, join } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
@@ -144,8 +144,7 @@ async function readReference(
       try {
         return withoutLineEnd(await options.exec(reference.command));
       } catch (reason) {
-        // Any other error includes the command's output, which may be the secret.
-        const why = reason instanceof DeadlineExceeded ? `the command failed: ${reason.message}` : 'the command failed';
+        const why = secretCommandFailure(reason);
         throw unavailable(why, 'Run that command by hand to see why; its output is not shown here.');
       }
     }

@@ -52,7 +52,7 @@ The file never holds a secret. Where a key takes one, write where Ichor finds it
 | \`{ env: NAME }\` | the value of an environment variable |
 | \`{ file: PATH }\` | the content of a file, relative to the cluster file |
 | \`{ sops: "FILE#KEY" }\` | one value of a SOPS file |
-| \`{ exec: [PROGRAM, ARG] }\` | the first line that the program prints |
+| \`{ exec: [PROGRAM, ARG] }\` | all that the program prints, without the last line end |
 
 Add \`ephemeral: true\` for a secret that differs each time, such as a one-time auth key. Ichor then fetches it only to send a config, and does not count it as a change.`;
 
