@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { systemRandom } from '../../src/base/system.ts';
 import { encryptSops } from '../../src/secrets/sops/file.ts';
 import { PROGRAM, QUICK_MACHINES, Sandbox } from './cli.ts';
@@ -110,7 +110,7 @@ async function prepare(sandbox: Sandbox): Promise<void> {
   for (const folder of ['bin', 'home', 'prepared']) mkdirSync(sandbox.path(folder));
   writeFileSync(sandbox.path('bin', 'ichor'), LAUNCHER, { mode: 0o755 });
   await sandbox.writeSecrets();
-  const identity = await generateIdentity();
+  const identity = await generateX25519Identity();
   const recipient = await identityToRecipient(identity);
   const bundle = readFileSync(sandbox.path('secrets.yaml'), 'utf8');
   const context = { file: 'secrets.sops.yaml', now: new Date(), random: systemRandom };
@@ -118,7 +118,7 @@ async function prepare(sandbox: Sandbox): Promise<void> {
     'keys.txt': `${identity}\n`,
     '.sops.yaml': rulesText(
       { recipients: [recipient] },
-      { recipients: [recipient, await identityToRecipient(await generateIdentity())] },
+      { recipients: [recipient, await identityToRecipient(await generateX25519Identity())] },
     ),
     ...Object.fromEntries(Object.entries(GUIDE_CLUSTERS).map(([name, text]) => [`${name}.yaml`, text])),
     'secrets.sops.yaml': await encryptSops(bundle, { recipients: [recipient] }, context),
