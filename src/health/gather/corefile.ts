@@ -23,7 +23,8 @@ export async function readCorefileEdit(
   const own = [...(await readBuiltInManifests(plane, options)).values()]
     .flat()
     .find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === PLACE.name);
-  const [original, edited = ''] = [own, live].map((one) => one && CONFIG_MAPS.parse(one).data['Corefile']);
+  const original = own && CONFIG_MAPS.parse(own).data['Corefile'];
+  const edited = (live && CONFIG_MAPS.parse(live).data['Corefile']) ?? '';
   const lines = original === undefined ? [] : changedLines(original, edited);
 
   return lines.length === 0 ? undefined : { editedBy: editors.join(', '), lines, hidesServices: hidesServices(edited) };
