@@ -40,6 +40,10 @@ export interface Cause extends Fault {
   readonly fails?: FailureScope;
   /** True if the fault often clears within seconds. */
   readonly mayPass?: true;
+  /** When the fault began, if that is known. */
+  readonly since?: number;
+  /** The affected pods, if the rule is about pods. */
+  readonly pods?: readonly string[];
   readonly why: string;
   readonly evidence: readonly string[];
   /** How the configs of its nodes differ from the cluster file. Only an error has them, and they need not be its cause. */
@@ -272,9 +276,13 @@ function causeOf(
   const lines = group.flatMap((one) =>
     one.evidence.map((line) => (fault.nodes.length > 1 ? `${one.node}: ${line}` : line)),
   );
+  const starts = group.flatMap(({ since }) => since ?? []);
+  const pods = [...new Set(group.flatMap(({ pod }) => pod ?? []))];
 
   return {
     ...fault,
+    ...(starts.length > 0 && { since: Math.min(...starts) }),
+    ...(pods.length > 0 && { pods }),
     severity: group.some(isError) ? 'error' : 'warning',
     summary: summaryOf(group, fault),
     fails: group.some(isError) ? widestFailureScope([...group, ...following]) : undefined,

@@ -1,6 +1,6 @@
 /**
  * Finds the errors of a node's own disks and file systems in its kernel log. CD drives, removed USB drives and network volumes log the same
- * lines, and are left out. The forms of the lines are assumed from what Linux is known to log.
+ * lines, and are left out: `vitals/dead-volumes.ts` judges the last. The forms of the lines are assumed from what Linux is known to log.
  */
 import type { ObservedDisk } from '../observe/facts/observation.ts';
 import type { LogLine, NodeEvidence } from './evidence.ts';
@@ -46,7 +46,7 @@ export function readDiskErrors(node: NodeEvidence): {
   for (const line of node.logs?.['kernel'] ?? []) {
     const text = line.text.replace(/^\w+: +\w+: \[[^\]]*\]: /, '');
     noteOrigin(text, origins);
-    const name = ERRORS.map((pattern) => pattern.exec(text)?.[1]).find(Boolean);
+    const name = deviceIn(text);
     if (name === undefined || line.text.startsWith('user:')) continue;
 
     const device = diskNameOf(name, node);
@@ -61,7 +61,16 @@ export function readDiskErrors(node: NodeEvidence): {
   return { disks: [...disks].map(([device, lines]) => ({ device, lines })), explained };
 }
 
-export function listedDisk(device: string, { facts }: NodeEvidence): ObservedDisk | undefined {
+/** The device of a line that reports a real error, as the kernel names it. */
+export function erroredDevice(text: string): string | undefined {
+  return HARMLESS.test(text) ? undefined : deviceIn(text);
+}
+
+function deviceIn(text: string): string | undefined {
+  return ERRORS.map((pattern) => pattern.exec(text)?.[1]).find(Boolean);
+}
+
+function listedDisk(device: string, { facts }: NodeEvidence): ObservedDisk | undefined {
   return facts.disks?.find(({ name }) => name === device);
 }
 
@@ -70,6 +79,23 @@ export function volumesOn(device: string, { facts }: NodeEvidence): readonly str
   return (facts.volumes ?? []).flatMap(({ id, type, disk, location }) =>
     type !== 'directory' && [disk, location].includes(`/dev/${device}`) ? id : [],
   );
+}
+
+/** Device names change between boots, so a person finds the disk by its model and serial number. */
+export function describeDisk(device: string, node: NodeEvidence): string {
+  const volumes = volumesOn(device, node);
+  const disk = listedDisk(device, node);
+  const system = node.facts.systemDisk?.devPath === `/dev/${device}` ? node.facts.systemDisk : undefined;
+  const serial = disk?.serial ?? system?.serial;
+  const link = disk?.symlinks?.find((path) => path.includes('/by-id/'));
+  const parts = [
+    disk?.model,
+    serial === undefined ? (link ?? disk?.wwid) : `serial number ${serial}`,
+    disk === undefined ? 'not listed by the node' : undefined,
+    volumes.length === 0 ? undefined : `with ${volumes.join(', ')}`,
+  ].filter(Boolean);
+
+  return parts.length === 0 ? device : `${device} (${parts.join(', ')})`;
 }
 
 function noteOrigin(text: string, origins: Map<string, Origin>): void {

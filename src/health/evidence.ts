@@ -21,6 +21,7 @@ import type { FailedTest } from './pod-probe/failure-record.ts';
 import type { PendingEdits } from './pending-edits.ts';
 import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
 import type { BackupSummary, NodeLocalClaim } from './gather/protection.ts';
+import type { NodeVitals, VitalFacts } from './vitals/vitals.ts';
 
 export interface Evidence extends Partial<ClusterFacts> {
   readonly v: 1;
@@ -45,6 +46,8 @@ export interface Evidence extends Partial<ClusterFacts> {
   /** A listing of backups has run out of time. */
   readonly isStoreSlow?: boolean;
   readonly certificates?: readonly Expiry[];
+  /** When a volume will be full at the rate that a watcher has measured, by its `usageKey`. */
+  readonly volumeForecasts?: Readonly<Record<string, number>>;
   readonly nodes: readonly NodeEvidence[];
   /** The state of the secrets bundle. Absent if not recorded. */
   readonly bundle?: BundleState;
@@ -207,6 +210,7 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   readonly miswired?: string;
   /** Present if the machine contradicts the file. */
   readonly conflict?: Conflict;
+  readonly vitals?: NodeVitals;
 }
 
 /** Data read over the Talos API. A field is absent if the node did not provide it. */
@@ -333,7 +337,7 @@ export interface KubernetesEvidence extends Partial<KubernetesFacts> {
 }
 
 /** As with `ClusterFacts`, a rule must declare these. */
-export interface KubernetesFacts extends ObjectReadings {
+export interface KubernetesFacts extends ObjectReadings, VitalFacts {
   readonly nodes: readonly (Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'> &
     Partial<Pick<KubernetesNode, 'internalIps'>>)[];
   /** Pods that are neither ready nor completed. */

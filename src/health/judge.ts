@@ -101,8 +101,11 @@ function gapOf(need: Need, evidence: Evidence): Gap | undefined {
   return evidence.kubernetes === undefined ? { why: API_DOWN } : { what: titleOfNeed(need), why };
 }
 
-function gapOn(node: NodeEvidence, { needsEtcdSize }: Rule): Gap | undefined {
+function gapOn(node: NodeEvidence, { needsEtcdSize, vitals = [] }: Rule): Gap | undefined {
   if (!isUp(node)) return { node: node.name, why: NODE_DOWN };
+
+  const whyNoVital = vitals.map((name) => node.vitals?.unread?.[name]).find(Boolean);
+  if (whyNoVital !== undefined) return { node: node.name, why: whyNoVital };
 
   const lacksSize = needsEtcdSize === true && node.isControlPlane && node.etcd === undefined;
 

@@ -3,6 +3,7 @@ import type { NodeEvidence } from './evidence.ts';
 import type { Source } from './sources.ts';
 import type { Remedy } from './remedy.ts';
 import type { Need, RuleEvidence, With } from './needs.ts';
+import type { VitalName } from './vitals/vitals.ts';
 
 /** The cluster's components in start-up order. The cause of a fault is always in an earlier component. */
 export const COMPONENTS = [
@@ -148,6 +149,10 @@ export interface Rule {
   readonly uses?: readonly Need[];
   /** The result is unknown for a control plane whose etcd has not reported its size. */
   readonly needsEtcdSize?: true;
+  /** The result is unknown for a node on which one of these readings has failed. */
+  readonly vitals?: readonly VitalName[];
+  /** Whether the evidence may be a log line, which an alert must not quote. By default, the rule's sources decide. */
+  readonly quotesLogs?: boolean;
   /** Absent if the fault shows only in a command's error message. */
   readonly find?: Finder;
 }
@@ -206,6 +211,10 @@ export interface Detection {
   readonly summary?: (nodes: string, isPlural: boolean) => string;
   /** True if the fault often clears within seconds, like a VIP move or a slow answer. It is observed again before a verdict. */
   readonly mayPass?: boolean;
+  /** When the fault began, if the evidence shows that. */
+  readonly since?: number;
+  /** The affected pod, as `NAMESPACE/NAME`. */
+  readonly pod?: string;
 }
 
 export interface RuleDetection extends Detection {

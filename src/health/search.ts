@@ -177,6 +177,7 @@ export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Det
         ? []
         : {
             node: pod.node && nodeNamed(evidence, pod.node),
+            pod: pod.name,
             ...confinedTo([pod.name]),
             ...more?.(pod),
             evidence: lines,

@@ -6,7 +6,8 @@ export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-w
 /** The sources that `ichor doctor` reads. The additional ones take seconds to read, or grow with the number of pods. */
 export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods', 'objects'] as const;
 
-export type Source = (typeof DOCTOR_SOURCES)[number] | 'probe';
+/** `status`, `watch` and the doctor read the vitals too, and a run never does. */
+export type Source = (typeof DOCTOR_SOURCES)[number] | 'vitals' | 'probe';
 
 export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   observation: 'the facts of the nodes, the plan and the health checks',
@@ -14,6 +15,7 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   'node-state': "the nodes' links, addresses, config, memory and failing controllers, and the size of etcd",
   'system-workloads': 'the workloads of kube-system, APIServices, certificate requests and replicated storage',
   upkeep: 'backups and certificates',
+  vitals: 'dead or full volumes, pressure, kills, flapping links, restarts, SMART and applications that are down',
   logs: 'the logs of the nodes',
   connections: "the nodes' routes, name servers, TCP connections and free disk space",
   pods: 'pods, events and disruption budgets',

@@ -31,6 +31,21 @@ const machineFault = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('config-ignored') }),
   z.strictObject({ kind: z.literal('kernel-log'), line: z.string() }),
   z.strictObject({
+    kind: z.literal('pressure'),
+    resource: z.enum(['memory', 'io']),
+    percent: z.number().min(0).max(100),
+  }),
+  z.strictObject({
+    kind: z.literal('mount'),
+    source: z.string(),
+    path: z.string().startsWith('/var'),
+    sizeBytes: z.int().min(0),
+    usedBytes: z.int().min(0),
+    growthPerMinute: z.int().optional(),
+    state: z.enum(['read-only', 'failed', 'hung']).optional(),
+  }),
+  z.strictObject({ kind: z.literal('smart-fails'), disk: z.string(), message: z.string() }),
+  z.strictObject({
     kind: z.literal('images'),
     unusedBytes: z.number().optional(),
     pulling: z.strictObject({ image: z.string(), sizeBytes: z.number() }).optional(),

@@ -80,8 +80,23 @@ export type MachineFault =
   | { readonly kind: 'keys-unavailable' }
   /** The machine accepts and reports a new config, but keeps running the old one until it reboots or heals. This simulates failing controllers. */
   | { readonly kind: 'config-ignored' }
-  /** The kernel logs this line at every boot. */
+  /** The kernel logs this line now, and at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
+  /** Tasks are stalled on this resource for a percentage of the time. */
+  | { readonly kind: 'pressure'; readonly resource: 'memory' | 'io'; readonly percent: number }
+  /** A file system is mounted, or replaces the one at that path. It gains `growthPerMinute` bytes until it is full. */
+  | {
+      readonly kind: 'mount';
+      readonly source: string;
+      readonly path: string;
+      readonly sizeBytes: number;
+      readonly usedBytes: number;
+      readonly growthPerMinute?: number;
+      /** `read-only` is the state after errors. While a mount is `hung`, the call Mounts does not return. */
+      readonly state?: 'read-only' | 'failed' | 'hung';
+    }
+  /** The disk's SMART status is unhealthy. Only Talos 1.15 and later report it, and only with a DiskSMARTConfig. */
+  | { readonly kind: 'smart-fails'; readonly disk: string; readonly message: string }
   /** EPHEMERAL fills up with unused images and an image that is being pulled. */
   | {
       readonly kind: 'images';

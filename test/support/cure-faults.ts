@@ -162,6 +162,20 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
     choose: APPLY,
     confirm: 'reboot:cp-1',
   },
+  pressure: {
+    make: fault({ kind: 'pressure', resource: 'memory', percent: 100 }),
+    cause: 'node-under-pressure',
+    byHand: /add memory/,
+    work: fault(HEAL),
+  },
+  mount: {
+    make: fault({ kind: 'mount', source: '/dev/sdb1', path: '/var/mnt/data', sizeBytes: 1e9, usedBytes: 1e9 }),
+    cause: 'disk-full',
+    byHand: /enlarge the disk/,
+    work: fault(HEAL),
+  },
+  // This Talos does not report SMART.
+  'smart-fails': { make: fault({ kind: 'smart-fails', disk: 'sda', message: 'worn out' }) },
   images: {
     make: fault({ kind: 'images', unusedBytes: 1e13 }),
     cause: 'disk-full',

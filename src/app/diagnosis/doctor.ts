@@ -19,6 +19,7 @@ import { addonSources } from '../runs/addon-sources.ts';
 import { findMissingChainItems } from './chain-items.ts';
 import { withPlannedCures, type PlanApply } from './cure-plans.ts';
 import { withOrigins } from './origins.ts';
+import { withVitals } from './vitals.ts';
 import { withWipeCosts } from './wipe-costs.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
@@ -79,6 +80,7 @@ export async function examine(
       isPatient: true,
       upkeep: { isSummarized: !isDuringRun },
       isDuringRun,
+      addEvidence: isDuringRun ? undefined : withVitals(session, lifecycle, host.signal),
       hasSamples: secretsOf(cluster).length > 0,
     });
     const basics = { ...evidence, podImage: probe.image };

@@ -17,6 +17,7 @@ import { defaultFile } from '../project/default-file.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type ClusterTarget } from './operate.ts';
 import { createRedactor } from '../../secrets/redact.ts';
 import { redactedResult, redactError, redactingCallbacks } from './library-exits.ts';
+import { withVitals } from '../diagnosis/vitals.ts';
 
 export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<ClusterTarget, 'at'> {
   readonly file?: string;
@@ -76,7 +77,9 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
       const session = { ...placeOf(), bundle: await openBundle(host, cluster), command: 'ichor status' };
       return redactedResult(
         redactor,
-        withLifecycle(host, session, (lifecycle) => lifecycle.status(signal, { checksFileSystems: true })),
+        withLifecycle(host, session, (lifecycle) =>
+          lifecycle.status(signal, { addEvidence: withVitals(session, lifecycle, signal) }),
+        ),
       );
     },
     async plan(operation, given) {

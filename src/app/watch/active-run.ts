@@ -39,6 +39,9 @@ export class RunFinder {
   /** Ids of journaled runs that need not be read again. */
   #endedRuns: ReadonlySet<string> = new Set();
 
+  /** Ids of the journaled runs that `endedSinceLastCall` has dealt with. Undefined before its first call. */
+  #reportedRuns: ReadonlySet<string> | undefined;
+
   constructor(cluster: string, clock: Clock, journal: Journal) {
     this.#cluster = cluster;
     this.#clock = clock;
@@ -55,6 +58,30 @@ export class RunFinder {
     this.#lastRun = leased === undefined && isConverged ? undefined : await this.#withJournal(leased);
     // The run may have ended after the observation was taken, so keep it for one more poll.
     return this.#lastRun ?? (isConverged ? undefined : before);
+  }
+
+  /** The commands of the journaled runs that have made changes and ended. A run can begin and end between two polls. */
+  async endedSinceLastCall(): Promise<readonly string[]> {
+    const runs = await this.#journal.runs(this.#cluster).catch(() => undefined);
+    if (runs === undefined) return [];
+
+    const before = this.#reportedRuns;
+    const reported = new Set(runs.flatMap(({ runId }) => (before?.has(runId) === false ? [] : runId)));
+    const commands: string[] = [];
+    this.#reportedRuns = reported;
+
+    for (const { runId, startedAt } of runs.filter((one) => !reported.has(one.runId))) {
+      const events = (await this.#journal.read(this.#cluster, runId).catch((): readonly unknown[] => [])).filter(isEvent);
+      const [first] = events;
+      const hasEnded = events.some(({ kind }) => kind === 'run-finished');
+      const isAbandoned = this.#clock.now() - (events.at(-1)?.time ?? startedAt) > END_SILENCE_MS;
+      if (hasEnded || isAbandoned || (first !== undefined && first.kind !== 'run-started')) reported.add(runId);
+
+      if (hasEnded && first?.kind === 'run-started' && events.some(({ kind }) => kind === 'step-started'))
+        commands.push(`\`${first.command}\``);
+    }
+
+    return commands;
   }
 
   async #withJournal(leased: ActiveRun | undefined): Promise<ActiveRun | undefined> {

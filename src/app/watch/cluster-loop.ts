@@ -5,8 +5,8 @@ import { monotonic } from '../../base/system.ts';
 import { sayWarning, type Host } from '../environment/host.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
-import { RunFinder } from './active-run.ts';
 import { InterruptibleSleep, runWithTimeLimit } from './bounded.ts';
+import { ClusterMemory } from './cluster-memory.ts';
 import type { LoadedClusterFile, WatchedFile } from './files.ts';
 import type { Actor, Ownership } from './extension-points.ts';
 import { WatchSession, type OpenedClusterContext } from './session.ts';
@@ -37,7 +37,7 @@ export class ClusterLoop {
   readonly #deps: LoopDeps;
   readonly #sleep = new InterruptibleSleep();
   readonly #lifetime = new AbortController();
-  readonly #runs: RunFinder;
+  readonly #memory: ClusterMemory;
   readonly #runningActors = new Map<Actor, RunningActor>();
   /** For each actor, the number of polls that had started when it last finished. */
   readonly #actedUntil = new Map<Actor, number>();
@@ -55,7 +55,7 @@ export class ClusterLoop {
   constructor(deps: LoopDeps, file: WatchedFile) {
     this.#deps = deps;
     this.#file = file;
-    this.#runs = new RunFinder(file.name, deps.environment.clock, deps.environment.store.journal);
+    this.#memory = new ClusterMemory(file.name, deps.environment);
     const isMine = deps.ownership === undefined;
     this.#state = {
       name: file.name,
@@ -151,6 +151,7 @@ export class ClusterLoop {
     const ends = [claim, this.#lifetime.signal];
     for (const signal of ends) signal.addEventListener('abort', end);
     if (this.#lifetime.signal.aborted) end();
+    this.#memory.reload();
     if (!isAlone) this.#updateState('changed', { isMine: true, poll: undefined, error: undefined });
 
     while (!tenure.signal.aborted) {
@@ -220,7 +221,7 @@ export class ClusterLoop {
 
     try {
       const bundle = this.#deps.bundle ?? (await openBundle({ ...host, signal }, good.spec));
-      live = new WatchSession({ host, cluster: good.spec, bundle, environment }, this.#runs);
+      live = new WatchSession({ host, cluster: good.spec, bundle, environment }, this.#memory);
       await live.open();
       signal.throwIfAborted();
     } catch (reason) {

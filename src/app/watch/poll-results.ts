@@ -1,10 +1,12 @@
 /** The one list from which alerts are raised and resolved: the results of `status`, and those that only a poll has. */
 import { memoizeByObject } from '../../base/once.ts';
+import type { Cause } from '../../health/diagnose.ts';
 import type { HealthResult } from '../../health/results.ts';
 import { syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
 import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { whyIncomplete } from '../../observe/facts/failed-reads.ts';
 import { unsyncedIn } from '../views/gitops.ts';
+import { summaryWithoutLogs } from './alert-text.ts';
 import { driftOf, driftText } from './drift.ts';
 import type { PollResult } from './state.ts';
 
@@ -17,9 +19,19 @@ type FoundFault = Extract<HealthResult, { readonly state: 'failed' | 'warning' }
 
 export const resultsOfPoll = memoizeByObject((poll: PollResult): readonly HealthResult[] => [
   ...poll.results,
+  ...(poll.examination?.results ?? []),
   ...driftResults(poll),
   ...syncResults(poll),
 ]);
+
+/** The poll's own causes, and those that the doctor's rules have added. The web view shows the evidence of these on the doctor's page. */
+export const causesOfPoll = memoizeByObject(({ causes, examination }: PollResult): readonly Cause[] => {
+  const added = (examination?.causes ?? []).filter(
+    ({ rule, subject }) => !causes.some((own) => own.rule === rule && own.subject === subject),
+  );
+
+  return [...causes, ...added.map((cause) => ({ ...cause, summary: summaryWithoutLogs(cause) }))];
+});
 
 /** The results with one of these ids that have failed or are warnings. */
 export function faultsOf(poll: PollResult, ...ids: readonly string[]): readonly FoundFault[] {

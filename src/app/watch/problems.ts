@@ -1,9 +1,13 @@
 /** Maps a cluster's results to alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { withClusterNamed } from '../views/cluster-commands.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { isRollingOut } from './drift.ts';
-import { faultsOf, MATCHES_FILE, OBJECT_SYNCED } from './poll-results.ts';
+import { QUOTING_CHECK, summaryWithoutLogs } from './alert-text.ts';
+import { isDisrupted, isPlannedOutage } from './disruptions.ts';
+import { VITAL_PROBLEMS, vitalProblems } from './vital-problems.ts';
+import { causesOfPoll, faultsOf, MATCHES_FILE, OBJECT_SYNCED } from './poll-results.ts';
 import { troubleText, type ClusterState, type Problem, type PollResult, type Trouble } from './state.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
@@ -25,6 +29,7 @@ export const PROBLEMS = {
   StorageUnhealthy: 'Replicated storage is unavailable or full, or lacks redundancy.',
   GitOpsNotInSync: 'Argo CD or Flux cannot sync.',
   RunUnfinished: 'A run has stopped halfway.',
+  ...VITAL_PROBLEMS,
   ProblemFound: 'A health rule finds an error that no other alert covers.',
   Drift: 'A node or the cluster differs from the file.',
   CertificateExpiring: 'A certificate expires soon, or has expired.',
@@ -66,15 +71,11 @@ export function isUnreachable({ observation }: PollResult): boolean {
   return observation.nodes.every(({ reached }) => reached.kind === 'unreachable');
 }
 
-export function isPlannedOutage({ run }: PollResult, node: string): boolean {
-  return run !== undefined && (run.nodes === 'any' || run.nodes.includes(node));
-}
-
 function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
   return { summary: troubleText(trouble), fix: trouble.hint };
 }
 
-function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {
+function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly Problem[] {
   const { spec, observation } = result;
   const fix = `ichor doctor --file ${file}`;
   const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(result, node));
@@ -102,7 +103,8 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
   return [
     ...visible,
     ...syncProblems(result),
-    ...listedCauses(result.causes).flatMap((cause) => causeProblems(result, cause, { file, covered })),
+    ...vitalProblems(result),
+    ...listedCauses(causesOfPoll(result)).flatMap((cause) => causeProblems(result, cause, { file, covered })),
   ];
 }
 
@@ -147,9 +149,10 @@ const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
 /** `covered` holds the rules that node and check alerts already report as their cause. */
 function causeProblems(
   result: PollResult,
-  { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
+  cause: Cause,
   { file, covered }: { readonly file: string; readonly covered: ReadonlySet<string | undefined> },
 ): readonly PollProblem[] {
+  const { rule, nodes, subject, severity, remedy, fails, since } = cause;
   const name = ALERTS[rule] ?? 'ProblemFound';
   if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(result))) return [];
 
@@ -166,12 +169,12 @@ function causeProblems(
       name === 'ProblemFound' ? rule : name === 'StorageUnhealthy' ? [rule, subject ?? []].flat().join('/') : subject,
     cause: rule,
     severity: isAdvisory ? 'warning' : 'critical',
-    summary,
+    summary: summaryWithoutLogs(cause),
+    beganAt: since && Math.max(since, result.disruptedAt ?? since),
     fix: name === 'BackupOld' ? `ichor backup --file ${file}` : remedy,
     isPlanned:
       isHeld ||
-      (result.run !== undefined &&
-        ['ProblemFound', 'BundleOutdated', 'RunUnfinished', 'StorageUnhealthy'].includes(name)),
+      (isDisrupted(result) && ['ProblemFound', 'BundleOutdated', 'RunUnfinished', 'StorageUnhealthy'].includes(name)),
   }));
 }
 
@@ -196,7 +199,7 @@ function downProblems(result: PollResult, fix: string): readonly PollProblem[] {
       node,
       cause: cause?.rule,
       severity: 'critical',
-      summary: own?.summary ?? `${node} is down: ${why}.`,
+      summary: own === undefined ? `${node} is down: ${why}.` : summaryWithoutLogs(own),
       fix: own?.remedy ?? fix,
       isPlanned: isPlannedOutage(result, node),
     };
@@ -230,28 +233,37 @@ function notReadyProblems(result: PollResult, fix: string): readonly PollProblem
   });
 }
 
-function unknownProblems({ results, run }: PollResult, fix: string): readonly PollProblem[] {
-  const why = whyHealthUnknown(results);
+function unknownProblems(result: PollResult, fix: string): readonly PollProblem[] {
+  const why = whyHealthUnknown(result.results);
   if (why === undefined) return [];
 
-  return [{ name: 'HealthUnknown', severity: 'warning', summary: capitalised(why), fix, isPlanned: run !== undefined }];
+  return [
+    { name: 'HealthUnknown', severity: 'warning', summary: capitalised(why), fix, isPlanned: isDisrupted(result) },
+  ];
 }
 
-function checkProblems({ conditions, causes, results, run }: PollResult, fix: string): readonly PollProblem[] {
+function checkProblems(result: PollResult, fix: string): readonly PollProblem[] {
+  const { conditions, causes, results, run, rebooting = [] } = result;
   const failed = new Set(results.filter(({ state }) => state === 'failed').map(({ id }) => id));
-  const isDisrupted = run !== undefined && run.nodes.length > 0;
+  const hasNodeDown = (run !== undefined && run.nodes.length > 0) || rebooting.length > 0;
 
   return conditions
     .filter(({ name }) => failed.has(name) && !CHECKS_OF_NODES.has(name))
-    .map(({ name, title, stage, message, hint, isLasting }) => ({
-      name: 'CheckFailed',
-      subject: name,
-      cause: causeOf(causes, ({ rule, subject }) => rule === 'check-fails' && subject === name)?.rule,
-      severity: stage === 'parts' ? 'warning' : 'critical',
-      summary: `The check "${title}" fails: ${message}`,
-      fix: hint ?? fix,
-      isPlanned: isDisrupted && isLasting !== true,
-    }));
+    .map(({ name, title, stage, message, hint, isLasting, nodes = [] }) => {
+      const cause = causeOf(causes, ({ rule, subject }) => rule === 'check-fails' && subject === name);
+      const unquoted =
+        cause === undefined || cause.rule === 'check-fails' ? nodeNames(nodes) : summaryWithoutLogs(cause);
+
+      return {
+        name: 'CheckFailed',
+        subject: name,
+        cause: cause?.rule,
+        severity: stage === 'parts' ? 'warning' : 'critical',
+        summary: `The check "${title}" fails: ${name === QUOTING_CHECK ? unquoted : message}`,
+        fix: hint ?? fix,
+        isPlanned: hasNodeDown && isLasting !== true,
+      };
+    });
 }
 
 function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {

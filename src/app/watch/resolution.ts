@@ -1,5 +1,6 @@
 /** Says when an alert ends: when its result is good, or its subject is gone. */
 import type { HealthResult } from '../../health/results.ts';
+import { isDisrupted } from './disruptions.ts';
 import { isUnreachable } from './problems.ts';
 import type { ClusterState, Problem } from './state.ts';
 import { failedReadsOf } from '../../health/overall.ts';
@@ -23,7 +24,7 @@ export function canResolveProblem({ poll, reports, polledAt }: ClusterState, pro
   if (name === 'HealthUnknown') return failedReadsOf(poll.results).every(({ isAdvisory }) => isAdvisory);
 
   // A run may take replicas down, and bring them back for a moment.
-  if (name === 'StorageUnhealthy' && poll.run !== undefined) return false;
+  if (name === 'StorageUnhealthy' && isDisrupted(poll)) return false;
   if (node !== undefined && !poll.spec.nodes.some((spec) => spec.name === node)) return true;
 
   const isOwn = (result: HealthResult): boolean =>

@@ -12,6 +12,8 @@ import type { Inventory } from '../../observe/inventory/inventory.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Application } from '../../kubernetes/addons/applications.ts';
 import type { HealthResult } from '../../health/results.ts';
+import type { Change } from './change-log.ts';
+import type { Examination } from './examiner.ts';
 
 export interface ClusterState {
   /** The cluster's name, or the file's path if the file has never loaded. */
@@ -73,6 +75,14 @@ export interface PollResult {
   /** The cluster's backups, newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun;
+  /** The nodes that have announced a reboot, and may still be coming back. */
+  readonly rebooting?: readonly string[];
+  /** When a run or such a reboot was last seen. */
+  readonly disruptedAt?: number;
+  /** What the doctor's rules added when they last ran. */
+  readonly examination?: Examination;
+  /** What has changed in the cluster within the last hour. */
+  readonly changes?: readonly Change[];
 }
 
 /** A problem to alert on. Name, node and subject identify it within its cluster. */
@@ -90,6 +100,8 @@ export interface Problem {
   readonly fix?: string;
   /** The health rule that diagnosed the problem's cause. */
   readonly cause?: string;
+  /** When the fault began, if the evidence shows that. The wait of `--alert-after` counts from then. */
+  readonly beganAt?: number;
   /** True if a run or rollout in progress explains the problem. */
   readonly isPlanned?: boolean;
   /** The actor that reported the problem. Absent if a poll found it. */

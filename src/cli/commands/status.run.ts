@@ -21,7 +21,8 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 
-import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
+import { withVitals } from '../../app/diagnosis/vitals.ts';
+import { volumeUsageOf, type VolumeUsage } from '../../health/vitals/volume-usage.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { listApplications } from '../../lifecycle/add-ons/index.ts';
 import type { UpkeepRequest } from '../../health/gather/basic.ts';
@@ -58,6 +59,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
 
   // With --watch, the store's credentials are resolved only once.
   const upkeep = { isSummarized: true, cache: { nodes: new Map() } };
+  const addEvidence = withVitals({ cluster, environment }, lifecycle, this.signal);
 
   try {
     const poll = async (): Promise<number> =>
@@ -67,6 +69,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         nodes,
         early,
         upkeep,
+        addEvidence,
         diagnoseWithPlans,
         boots: await readBootTimelines(environment.store, cluster.name, (text) => this.say(text)),
       });
@@ -90,9 +93,6 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   }
 }
 
-/** A node that takes longer to list its mounts must not hold the screen back. */
-const MOUNTS_TIMEOUT_MS = 2_000;
-
 interface StatusSources {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
@@ -101,6 +101,7 @@ interface StatusSources {
   readonly upkeep: UpkeepRequest;
   /** The network boot history that the boot servers recorded. */
   readonly boots: Timelines;
+  readonly addEvidence: (basics: Evidence) => Promise<Evidence>;
   readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
 }
 
@@ -109,7 +110,7 @@ async function showStatus(context: IchorContext, flags: StatusFlags, sources: St
   const report = await readStatusReport(context, flags, sources);
   if (flags.out !== undefined) await saveObservation(context, flags.out, sources, report);
 
-  if (flags.output !== 'json') await printStatusScreen(context, flags, sources, report);
+  if (flags.output !== 'json') printStatusScreen(context, flags, sources, report);
   else if (flags.watch) printJsonLine(context, statusJson(sources.cluster, report));
   else printJson(context, statusJson(sources.cluster, report));
 
@@ -128,6 +129,7 @@ interface StatusReport extends Pick<
   readonly unreadyWorkloads: NonNullable<NonNullable<Evidence['kubernetes']>['unreadyWorkloads']>;
   readonly applications: Awaited<ReturnType<typeof listApplications>>;
   readonly backups: Evidence['backupSummary'];
+  readonly volumes: readonly VolumeUsage[];
   /** The names of the nodes that `--node` selects. */
   readonly selected: ReadonlySet<string>;
   /** The observation with only the selected nodes. */
@@ -139,9 +141,9 @@ interface StatusReport extends Pick<
 async function readStatusReport(
   { signal }: IchorContext,
   flags: StatusFlags,
-  { lifecycle, nodes, early, boots, upkeep, diagnoseWithPlans }: StatusSources,
+  { lifecycle, nodes, early, boots, upkeep, addEvidence, diagnoseWithPlans }: StatusSources,
 ): Promise<StatusReport> {
-  const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true, upkeep });
+  const status = await lifecycle.status(signal, { isPatient: !flags.watch, addEvidence, upkeep });
   const { observation, plan, conditions, evidence, results } = status;
 
   // Planning the fixes would hold up each refresh of --watch.
@@ -161,6 +163,9 @@ async function readStatusReport(
     unreadyWorkloads: evidence.kubernetes?.unreadyWorkloads ?? [],
     applications,
     backups: evidence.backupSummary,
+    volumes: volumeUsageOf(evidence.nodes, evidence.kubernetes?.claimedVolumes ?? {}).filter(({ node }) =>
+      selected.has(node),
+    ),
     selected,
     ofSelected: { ...observation, nodes: observation.nodes.filter(({ node }) => selected.has(node)) },
     boots: new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node))),
@@ -203,17 +208,13 @@ function statusJson(
   };
 }
 
-async function printStatusScreen(
+function printStatusScreen(
   context: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes }: StatusSources,
+  { cluster, nodes }: StatusSources,
   report: StatusReport,
-): Promise<void> {
-  const { signal } = context;
+): void {
   const { ofSelected, plan, conditions, causes, results, unreadyWorkloads, applications } = report;
-  const fullVolumes = await findFullVolumes(ofSelected.nodes, async (node) =>
-    (await lifecycle.sessions.talos(node, signal, true))?.mounts({ signal, timeoutMs: MOUNTS_TIMEOUT_MS }),
-  );
 
   if (flags.watch) clearScreen(context);
   const colours = stdoutColours(context);
@@ -224,7 +225,7 @@ async function printStatusScreen(
     ...context.redactor.redactJson({ conditions, causes, results, unreadyWorkloads, applications }),
     selected: report.selected,
     backupSummary: report.backups,
-    fullVolumes,
+    volumes: report.volumes,
     growth: announcedGrowth(plan, ofSelected).map(({ message }) => message),
     colours,
     columns: columnsOf(context.process.stdout),

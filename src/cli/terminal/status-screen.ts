@@ -11,10 +11,13 @@ import { wrapText } from './wrap.ts';
 import type { Application } from '../../kubernetes/addons/applications.ts';
 import type { BackupSummary } from '../../health/gather/protection.ts';
 import { renderBackupLine, withOneBackupWarning } from './backup-line.ts';
+import type { VolumeUsage } from '../../health/vitals/volume-usage.ts';
+import { renderVolumeUsage } from './volume-usage.ts';
 
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
   readonly applications?: readonly Application[];
+  readonly volumes?: readonly VolumeUsage[];
   readonly backupSummary?: BackupSummary;
   /** A sentence for each volume that grows at the next boot. */
   readonly growth?: readonly string[];
@@ -34,6 +37,7 @@ export function renderStatusScreen(screen: StatusScreen): string {
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
   const tables = [
     countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),
+    isVerbose ? renderVolumeUsage(screen.volumes ?? []) : undefined,
     isVerbose ? renderAddons(observation) : undefined,
     renderApplications(screen),
   ].flatMap((table) => table ?? []);

@@ -1,5 +1,4 @@
 /** The volumes in `ichor status`. */
-import type { FullVolume } from '../../app/nodes/full-volumes.ts';
 import { decimalAndBinarySize, decimalSize } from '../../base/byte-size.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { isVolumeOf } from '../../talos/volume-ids.ts';
@@ -10,23 +9,21 @@ export interface VolumeView {
   readonly colours: Colours;
   /** If true, also lists the volumes that need nothing. */
   readonly isVerbose?: boolean;
-  readonly fullVolumes?: readonly FullVolume[];
 }
 
-/** Lists the volumes that are not ready or nearly full. Undefined if there are none. */
+/** Lists the volumes that are not ready. Undefined if there are none. */
 export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeView): string | undefined {
-  const { colours, isVerbose = false, fullVolumes = [] } = view;
+  const { colours, isVerbose = false } = view;
   const rows = nodes.flatMap(({ node, facts }) => {
     const volumes = valueOf(facts.volumes) ?? [];
     const own = volumes.filter(({ id }) => !isVolumeOf(id, 'system'));
 
     return [...volumes.filter(({ id }) => id === 'EPHEMERAL'), ...own].flatMap((volume) => {
       const { id, phase, sizeBytes, location = '-', mountedAt, error } = volume;
-      const full = fullVolumes.find((one) => one.node === node && one.volume === id);
-      // Without volumes of the user's own, the checks say all about EPHEMERAL but its fill.
-      if (full === undefined && (own.length === 0 || (phase === 'ready' && !isVerbose))) return [];
+      // Without volumes of the user's own, the checks say all about EPHEMERAL.
+      if (own.length === 0 || (phase === 'ready' && !isVerbose)) return [];
       const size = sizeBytes === undefined ? '-' : sizeText(sizeBytes, isVerbose);
-      return [[node, id, stateText(volume, full, colours), size, location, mountedAt ?? error ?? '-']];
+      return [[node, id, stateText(volume, colours), size, location, mountedAt ?? error ?? '-']];
     });
   });
 
@@ -38,7 +35,7 @@ function sizeText(bytes: number, isVerbose: boolean): string {
 }
 
 /** `undeclared` means that the partition exists but is not in the running config. It may still be in the cluster file. */
-function stateText({ phase }: ObservedVolume, full: FullVolume | undefined, colours: Colours): string {
+function stateText({ phase }: ObservedVolume, colours: Colours): string {
   if (phase !== 'ready') return colours.red(phase === 'undeclared' ? 'not in config' : phase);
-  return full === undefined ? colours.green(phase) : colours.yellow(`${full.percent}% full`);
+  return colours.green(phase);
 }

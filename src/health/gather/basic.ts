@@ -23,7 +23,6 @@ import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
 import { readNodeState, type NodeReading } from './node-state.ts';
 import { readSpotChecks, spotCheckedNodes, withOtherNameServers } from './spot-checks.ts';
-import { readShutdowns } from './shutdowns.ts';
 import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { isNetwork, mediaOf } from '../../catalog/boot.ts';
@@ -82,8 +81,6 @@ export interface ObservedState extends Pick<
 > {
   readonly observation: Observation;
   readonly upkeep?: Upkeep;
-  /** Also looks for file systems that the kernel has shut down, which costs the kernel log of each node. */
-  readonly checksFileSystems?: boolean;
 }
 
 type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
@@ -91,7 +88,7 @@ type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
 /** Continues past failed reads, and lists them under `unread` and `unreadFacts`. */
 export async function gatherBasics(
   input: HealthInput,
-  { observation, upkeep, checksFileSystems = false, ...observed }: ObservedState,
+  { observation, upkeep, ...observed }: ObservedState,
 ): Promise<Evidence> {
   const { cluster, signal } = input;
   const log = new UnreadLog(signal, { unread: cluster.running?.unread ?? [] });
@@ -109,7 +106,7 @@ export async function gatherBasics(
 
     const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
-    const state = await readNode(node, readingOf(spec.name), { isSampled: sampled.includes(node), checksFileSystems });
+    const state = await readNode(node, readingOf(spec.name), sampled.includes(node));
 
     return [
       {
@@ -152,19 +149,11 @@ export async function gatherBasics(
   };
 }
 
-async function readNode(
-  node: HealthNode,
-  reading: Reading,
-  { isSampled, checksFileSystems }: Readonly<Record<'isSampled' | 'checksFileSystems', boolean>>,
-): Promise<Partial<NodeReadings>> {
+async function readNode(node: HealthNode, reading: Reading, isSampled: boolean): Promise<Partial<NodeReadings>> {
   if (node.kind !== 'open') return {};
 
   const source = { ...reading, session: node.session };
-  const [own, shutdowns] = await Promise.all([
-    readNodeState(source),
-    checksFileSystems && readShutdowns(node, reading),
-  ]);
-  const state = { ...own, ...shutdowns };
+  const state = await readNodeState(source);
   if (!isSampled) return state;
 
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };

@@ -28,7 +28,7 @@ import { RULES } from '../rules/all.ts';
 
 export interface GatherOptions {
   readonly sessions: {
-    talos(node: string, signal: AbortSignal): Promise<TalosNodeSession | undefined>;
+    talos(node: string, signal: AbortSignal, isJustSeen?: boolean): Promise<TalosNodeSession | undefined>;
     kubernetes(): KubernetesSession | undefined;
   };
   readonly clock: Clock;
@@ -38,6 +38,8 @@ export interface GatherOptions {
   readonly findings: readonly Finding[];
   /** Receives the secrets in the nodes' configs, for the redactor. */
   readonly onSecrets: (values: readonly string[]) => void;
+  /** Does not measure the folders of a full disk, which makes the node visit every file. */
+  readonly skipsFolderSizes?: boolean;
   /** The settings of the pod network probe. Absent if the probe should not run. */
   readonly probe?: Pick<Probe, 'name' | 'image' | 'nameServers' | 'onLeftover'>;
 }
@@ -84,7 +86,9 @@ export async function gatherEvidence(
     gatherKubernetes(gathering),
   ]);
   const probe = await gatherProbe(gathering);
-  const sources = probe === undefined ? DOCTOR_SOURCES : [...DOCTOR_SOURCES, 'probe' as const];
+  const sources = [
+    ...new Set([...DOCTOR_SOURCES, ...basics.sources, ...(probe === undefined ? [] : ['probe' as const])]),
+  ];
   const findings = [...basics.findings, ...gatherOptions.findings];
 
   return {
@@ -110,19 +114,21 @@ function silentIpsOf({ nodes }: Evidence): ReadonlySet<string> {
 
 async function gatherNode(
   known: NodeEvidence,
-  { sessionOf, clusterIps, silentIps, signal, clock, onSecrets, log }: GatherContext,
+  { sessionOf, clusterIps, silentIps, signal, clock, onSecrets, log, skipsFolderSizes }: GatherContext,
 ): Promise<NodeEvidence> {
   const isInMaintenance = known.reached.kind === 'maintenance';
   const session = isUp(known) || isInMaintenance ? await sessionOf(known.name) : undefined;
   if (session === undefined) return known;
 
   const options = { signal, timeoutMs: CALL_MS };
-  const { isContainer, name, config } = known;
-  const source = { session, options, clock, isInMaintenance, isContainer, mirrors: config?.mirrors ?? [] };
+  const { isContainer, name, config, vitals } = known;
+  const source = { session, options, clock, isInMaintenance, isContainer, vitals, mirrors: config?.mirrors ?? [] };
   const reading = { ...source, clusterIps, silentIps, onSecrets, onUnread: log.notesFor(name) };
   const node = { ...known, ...(await readNode(reading)) };
 
-  return isInMaintenance ? node : { ...node, ...(await readLargestFolders(node, reading, signal)) };
+  return isInMaintenance || skipsFolderSizes === true
+    ? node
+    : { ...node, ...(await readLargestFolders(node, reading, signal)) };
 }
 
 async function gatherKubernetes({

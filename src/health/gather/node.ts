@@ -9,11 +9,14 @@ import { readConnections, readSysctls } from './connections.ts';
 import { readResolvers } from './spot-checks.ts';
 import { secretsIn } from './running-config.ts';
 import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
+import { isDataMount } from '../vitals/mount-table.ts';
+import type { NodeVitals } from '../vitals/vitals.ts';
 
 export interface NodeSource extends NodeReading {
   readonly clock: Clock;
   readonly isInMaintenance: boolean;
   readonly isContainer: boolean;
+  readonly vitals?: NodeVitals;
   readonly mirrors: readonly string[];
   readonly clusterIps: ReadonlySet<string>;
   readonly silentIps?: ReadonlySet<string>;
@@ -38,9 +41,7 @@ const READERS: Readers<NodeSource> = {
   connections: (source) => readConnections(source, (ip) => isGateway(source, ip)),
   'kernel settings': readSysctls,
   "the kubelet's DNS settings": readKubeletDns,
-  mounts: async ({ session, options }) => ({
-    mounts: (await session.mounts(options)).filter(isDataMount),
-  }),
+  mounts: readDataMounts,
   'CNI configs': async ({ session, options }) => ({
     cniConfigs: ((await session.listFiles('/etc/cni/net.d', options)) ?? []).map(({ path }) => path),
   }),
@@ -127,7 +128,16 @@ async function readKubeletDns({ session, options }: NodeSource): Promise<Partial
   return { podDns: await readOne(session, kubeletDnsKind, undefined, options) };
 }
 
-/** True for EPHEMERAL and the user volumes, the file systems that can fill up. */
-export function isDataMount({ mountedOn }: { readonly mountedOn: string }): boolean {
-  return /^\/var(\/mnt\/[^/]+)?$/.test(mountedOn);
+/** The vitals have them already, and know when not to ask because a mount hangs. */
+async function readDataMounts({ session, options, vitals }: NodeSource): Promise<Partial<NodeReadings>> {
+  if (vitals?.hasHungMount === true) throw new Error('a network volume hangs');
+
+  const known = vitals?.mounts?.map(({ source, path, sizeBytes = 0, availableBytes = 0 }) => ({
+    filesystem: source,
+    mountedOn: path,
+    sizeBytes,
+    availableBytes,
+  }));
+
+  return { mounts: (known ?? (await session.mounts(options))).filter(({ mountedOn }) => isDataMount(mountedOn)) };
 }

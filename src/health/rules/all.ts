@@ -174,6 +174,7 @@ import { checkWaits } from './kubernetes/check-waits.ts';
 import { bootStuck } from './machines/boot-stuck.ts';
 import { COMMON_MESSAGE_RULES } from './common-messages.ts';
 import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
+import { VITAL_RULES } from './vital-rules.ts';
 import { talosControllerPanics } from './machines/talos-controller-panics.ts';
 import { bootedOlderTalos } from './install/booted-older-talos.ts';
 import { nextBootDiffers } from './install/next-boot-differs.ts';
@@ -351,6 +352,7 @@ export const RULES: readonly Rule[] = [
   proxmoxContentType,
   proxmoxRootOnly,
   ...CLUSTER_SERVICE_RULES,
+  ...VITAL_RULES,
   checkFails,
   runActive,
   nodeStarting,

@@ -32,6 +32,8 @@ import { toTroubledPod } from '../gather/kubernetes.ts';
 import { COMPONENTS } from '../rule.ts';
 import { RULES } from './all.ts';
 import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
+import { VITAL_CASES } from '../../../test/support/vital-cases.ts';
+import { summaryWithoutLogs } from '../../app/watch/alert-text.ts';
 import { upgradeEvidence } from '../older-reports.ts';
 import { inspect, resolveRemedies, type Remedy } from '../remedy.ts';
 import { PODS } from '../../kubernetes/kinds/pods.ts';
@@ -104,6 +106,7 @@ const budgetAllowing = (disruptionsAllowed: number): Change =>
 
 const CASES: Readonly<Record<string, readonly Change[]>> = {
   ...CLUSTER_SERVICE_CASES,
+  ...VITAL_CASES,
   'powered-off': both(
     (state) => all(port('no-host'), facts({ power: { methods: [{ method: 'redfish', reading: { state } }] } })),
     'off',
@@ -520,6 +523,26 @@ test('reading a log or an object is the whole fix of no rule', () => {
   expect(RULES.filter(({ remedy }) => onlyReads(remedy)).map(({ id }) => id)).toEqual([]);
 });
 
+/** Adds a word to each text that comes from a log. */
+function markLogs({ nodes, kubernetes = {} }: Draft): void {
+  const { pods = [], podLogs = [], podErrors = [], apiErrors = [], issuerErrors = [] } = kubernetes;
+  const mark = (holders: readonly Draft[], key: string): void =>
+    holders.forEach((one) => one?.[key] && (one[key] += ' CANARY'));
+
+  for (const { logs = {}, problems = [], controllers = [], refusedPods = [], facts: read } of nodes) {
+    mark([...Object.values(logs), ...refusedPods.map(({ lines }: Draft) => lines)].flat(), 'text');
+    mark(
+      problems.filter(({ kind }: Draft) => kind === 'crash' || kind === 'time'),
+      'message',
+    );
+    mark(controllers, 'error');
+    mark([read.install], 'failure');
+  }
+
+  mark([...[...podLogs, ...podErrors].flatMap(({ lines }) => lines), ...apiErrors, ...issuerErrors], 'text');
+  for (const one of pods) one.messages = one.messages.map((text: string) => `${text} CANARY`);
+}
+
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
   const [fires = all(), ...quiet] = CASES[rule.id] ?? [];
 
@@ -534,6 +557,14 @@ describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (r
     const remedies = find(evidenceWith(fires)).map(({ remedy = rule.remedy }) => remedy);
 
     expect(remedies.filter(onlyReads)).toEqual([]);
+  });
+
+  test('gives an alert no line of a log', () => {
+    const evidence = upgradeEvidence(evidenceWith(fires, markLogs));
+
+    expect(
+      JSON.stringify(diagnose(evidence, [rule]).map((cause) => [summaryWithoutLogs(cause), cause.remedy])),
+    ).not.toContain('CANARY');
   });
 
   test('does not fire on similar cases', () => {

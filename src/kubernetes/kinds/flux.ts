@@ -80,7 +80,7 @@ export const HELM_RELEASES = defineKind('helm.toolkit.fluxcd.io/v2', 'helmReleas
     valuesFrom: list({ kind: text, name: text, valuesKey: optionalText, targetPath: optionalText }),
     postRenderers: list({}),
   }),
-  status: fields({ ...fluxStatus(), helmChart: optionalText }),
+  status: fields({ ...fluxStatus(), helmChart: optionalText, lastAttemptedRevision: optionalText }),
 }));
 
 export type FluxRelease = ObjectOf<typeof HELM_RELEASES>;

@@ -12,7 +12,11 @@ export const VOLUMES = defineKind('v1', 'persistentVolumes', () => ({
     nodeAffinity: fields({ required: fields({ nodeSelectorTerms: nodeSelectorTerms() }) }),
     local: optionalFields({ path: optionalText }),
     hostPath: optionalFields({ path: optionalText }),
-    csi: optionalFields({ driver: optionalText, volumeHandle: optionalText }),
+    csi: optionalFields({
+      driver: optionalText,
+      volumeHandle: optionalText,
+      volumeAttributes: fields({ server: optionalText }),
+    }),
     nfs: optionalFields({ server: text, path: text }),
     iscsi: optionalFields({ iqn: optionalText }),
     fc: anyFields,

@@ -27,6 +27,7 @@ export {
 } from './consent/consent.ts';
 export { GivenConsents } from './consent/given-consents.ts';
 export { isFirstInstall } from './consent/install-disks.ts';
+export type { Assessment } from './engine/assess.ts';
 export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
 export { isDisruption, countsTowardDisruptionLimit, onlyControlPlaneLoss } from './plan/invariants.ts';

@@ -1,10 +1,11 @@
 /** Tracks alerts: problems that persist and are not caused by a run. */
+import { possibleCauseText } from '../../app/watch/change-log.ts';
 import { canResolveProblem } from '../../app/watch/resolution.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { fieldsOf } from '../../base/record.ts';
 
-export interface Alert extends Omit<Problem, 'isPlanned'> {
-  /** The time when the problem was first seen, in epoch milliseconds. */
+export interface Alert extends Omit<Problem, 'isPlanned' | 'beganAt'> {
+  /** The time when the problem began, or else was first seen, in epoch milliseconds. */
   readonly since: number;
 }
 
@@ -31,6 +32,9 @@ interface AlertInput {
 
 const SUMMARY_LENGTH = 400;
 
+/** No change in the cluster causes these, or their summary names the change already. */
+const HAS_NO_SUSPECTS = /^(Apply|Backup|Prune|Certificate|File|Drift|RunUnfinished|DiskFailing)/;
+
 /** Updates pending and firing alerts. An alert keeps firing until a poll shows that the problem is gone, even during a run or an outage. */
 export function nextAlertState(before: AlertState, { state, problems, now, afterMs }: AlertInput): AlertState {
   const present = new Map(problems.map((problem) => [keyOf(problem), problem]));
@@ -39,13 +43,16 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
     [...before.firing].filter(([key, alert]) => present.has(key) || !canResolveProblem(state, alert)),
   );
 
-  for (const [key, { isPlanned, ...problem }] of present) {
+  for (const [key, { isPlanned, beganAt = now, ...problem }] of present) {
     if (firing.has(key) || isPlanned === true) continue;
 
-    const since = before.pending.get(key)?.since ?? Math.floor(now);
+    const since = before.pending.get(key)?.since ?? Math.floor(Math.min(beganAt, now));
+    const suspects = HAS_NO_SUSPECTS.test(problem.name)
+      ? undefined
+      : possibleCauseText(state.poll?.changes ?? [], since);
     const alert = {
       ...problem,
-      summary: problem.summary.slice(0, SUMMARY_LENGTH),
+      summary: withSentence(problem.summary.slice(0, SUMMARY_LENGTH), suspects),
       difference: problem.difference?.slice(0, SUMMARY_LENGTH),
       since,
     };
@@ -55,6 +62,10 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
   }
 
   return { pending, firing };
+}
+
+function withSentence(text: string, sentence: string | undefined): string {
+  return sentence === undefined ? text : `${text.replace(/\.?$/, '.')} ${sentence}`;
 }
 
 /** The alerts in `one` that are not in `other`. */

@@ -1,11 +1,14 @@
 /** The metrics of one cluster, as functions of its state. */
 import { driftOf } from '../../app/watch/drift.ts';
-import { isPlannedOutage, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
+import { isPlannedOutage } from '../../app/watch/disruptions.ts';
+import { causesOfPoll } from '../../app/watch/poll-results.ts';
+import { isUnreachable, problemsOf } from '../../app/watch/problems.ts';
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, PollResult } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { diagnosedChecks } from '../../health/check-subjects.ts';
 import { isHealthy } from '../../health/overall.ts';
+import { volumeUsageOf, type VolumeUsage } from '../../health/vitals/volume-usage.ts';
 import { goodBackups } from '../../backup/names.ts';
 
 /** A metric value with its labels. An undefined value omits the series instead of reporting zero. */
@@ -36,6 +39,15 @@ function clusterMetric(help: string, value: (result: PollResult) => Sample[0]): 
 function nodeMetric(help: string, value: (seen: NodeObservation, result: PollResult) => Sample[0]): ClusterMetric {
   return pollMetric(help, ['node'], (result) =>
     result.observation.nodes.map((seen) => [value(seen, result), { node: seen.node }]),
+  );
+}
+
+function volumeMetric(help: string, value: (usage: VolumeUsage) => number): ClusterMetric {
+  return pollMetric(help, ['node', 'volume'], ({ evidence: { nodes, kubernetes } }) =>
+    volumeUsageOf(nodes, kubernetes?.claimedVolumes ?? {}).map((usage) => [
+      value(usage),
+      { node: usage.node, volume: usage.volume },
+    ]),
   );
 }
 
@@ -88,10 +100,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     },
   ),
   ichor_cause: pollMetric(
-    '1 for each cause that the health rules find, as in `ichor status`.',
+    '1 for each cause that the health rules find, as in `ichor doctor`.',
     ['rule', 'node', 'subject', 'severity'],
-    ({ causes }) =>
-      causes.flatMap(({ rule, nodes, subject, severity }) =>
+    (result) =>
+      causesOfPoll(result).flatMap(({ rule, nodes, subject, severity }) =>
         (nodes.length === 0 ? [undefined] : nodes).map((node): Sample => [1, { rule, node, subject, severity }]),
       ),
   ),
@@ -103,6 +115,8 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     ['node'],
     ({ evidence }) => evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
   ),
+  ichor_volume_size_bytes: volumeMetric("The size of a PVC, or of a node's own volume.", ({ sizeBytes }) => sizeBytes),
+  ichor_volume_available_bytes: volumeMetric('Its free space.', ({ availableBytes }) => availableBytes),
   ichor_run_active: clusterMetric(
     '1 while a run on any computer is changing the cluster.',
     ({ run }) => run !== undefined,
@@ -128,8 +142,9 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_node_ready: nodeMetric('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
     kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
   ),
-  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node out of service.', ({ node }, result) =>
-    isPlannedOutage(result, node),
+  ichor_node_planned_disruption: nodeMetric(
+    '1 while a run or an announced reboot has taken the node out of service.',
+    ({ node }, result) => isPlannedOutage(result, node),
   ),
   ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
     const drift = driftOf(plan);

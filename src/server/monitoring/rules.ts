@@ -9,12 +9,13 @@ interface Rule {
   readonly annotations: { readonly summary: string; readonly description: string };
 }
 
-/** Longer `for` durations, since applying a changed file or taking a backup takes time. */
+/** Applying a changed file or taking a backup takes time. A workload counts as down only after three minutes. */
 const FOR_DURATIONS: Readonly<Record<string, string>> = {
   Drift: '30m',
   GitOpsNotInSync: '15m',
   BackupOld: '15m',
   BackupsUnreadable: '15m',
+  WorkloadDown: '0m',
 };
 const SUBJECT_TEMPLATE =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';

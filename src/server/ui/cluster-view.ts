@@ -1,4 +1,5 @@
 /** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
+import { causesOfPoll } from '../../app/watch/poll-results.ts';
 import { addonRows } from '../../app/views/addons.ts';
 import { dailyScheduleText, scheduleText } from '../../app/views/backups.ts';
 import { announcedGrowth } from '../../app/views/volumes.ts';
@@ -106,7 +107,7 @@ function isPlannedChange({ rule }: Cause, { spec, observation, plan }: PollResul
 }
 
 const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
-  ...listedCauses(result.causes)
+  ...listedCauses(causesOfPoll(result))
     .filter((cause) => !isPlannedChange(cause, result))
     .map(causeNote),
   ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({

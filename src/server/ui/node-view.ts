@@ -1,6 +1,7 @@
 /** Builds a node's web view from its observation and on-demand details. */
 import type { LogTail, MachineDetails } from '../../app/nodes/node-details.ts';
 import { groupBy } from '../../base/node-names.ts';
+import { causesOfPoll } from '../../app/watch/poll-results.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import {
   valueOf,
@@ -31,7 +32,9 @@ export function nodeView(result: PollResult, seen: NodeObservation, details: Mac
       ...serviceBadge(one),
     })),
     notes: [
-      ...result.causes.filter(({ nodes }) => nodes.includes(seen.node)).map(causeNote),
+      ...causesOfPoll(result)
+        .filter(({ nodes }) => nodes.includes(seen.node))
+        .map(causeNote),
       ...growthNotes(result, seen.node),
       ...details.unread.map((text): Note => ({ tone: 'warning', text })),
     ],

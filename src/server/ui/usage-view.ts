@@ -1,7 +1,7 @@
 /** Load, memory, disk space, uptime and etcd's size for the page, and a node's pods. */
 import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
 import type { PollResult } from '../../app/watch/state.ts';
-import { isDataMount } from '../../health/gather/node.ts';
+import { isDataMount } from '../../health/vitals/mount-table.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 
@@ -47,7 +47,7 @@ export function nodeUsage({ evidence, observation }: PollResult, name: string, l
 function fullestVolume(load: NodeLoad | undefined, seen: NodeObservation | undefined): NodeUsage['disk'] {
   const volumes = (seen && valueOf(seen.facts.volumes)) ?? [];
   return load?.mounts
-    ?.filter((mount) => isDataMount(mount) && mount.sizeBytes > 0)
+    ?.filter((mount) => isDataMount(mount.mountedOn) && mount.sizeBytes > 0)
     .map(({ mountedOn, sizeBytes, availableBytes }) => ({
       volume: volumes.find(({ mountedAt }) => mountedAt === mountedOn)?.id ?? mountedOn,
       mountedAt: mountedOn,

@@ -23,12 +23,12 @@ import { textAt } from '../machine/tree.ts';
 import { filesOf, foldersOf, modifiedAt } from '../machine/files.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import type { TalosEventData } from '../machine/state.ts';
-import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { copyFailsAsCall, emptyLogNamespaceIsInvalidArgument } from '../versions.ts';
 import { hang, type Call } from './call.ts';
 import { healthTime } from './events.ts';
 import { podCrashCount } from '../machine/crash-loop.ts';
 import { seededHex } from '../seeded.ts';
+import { injectedKernelLines, mountsOf } from '../machine/vitals.ts';
 
 export function version(call: Call): MessageInitShape<typeof VersionSchema> {
   const { run, machine } = call.view();
@@ -81,17 +81,19 @@ export function memory(call: Call): MessageInitShape<typeof MemorySchema> {
   };
 }
 
-export function mounts(call: Call): MessageInitShape<typeof MountsSchema> {
-  const root = { filesystem: '/dev/loop0', size: 80_000_000n, available: 4_096n, mountedOn: '/' };
-  // No pod writes files here, so a tenth of each file system counts as used.
-  const volumes = volumeViews(call.view().machine).flatMap((volume) => {
-    const filesystem = locationOf(volume);
-    const size = BigInt(volume.size ?? 0);
-    if (volume.phase !== 'ready' || filesystem === undefined || volume.target?.startsWith('/var') !== true) return [];
-    return { filesystem, size, available: (size * 9n) / 10n, mountedOn: volume.target };
-  });
+export async function mounts(call: Call): Promise<MessageInitShape<typeof MountsSchema>> {
+  const all = mountsOf(call.view());
+  if (all.some(({ state }) => state === 'hung')) await hang(call.signal);
 
-  return { stats: [root, ...volumes] };
+  // Talos reports no sizes for a mount whose `stat` fails.
+  const stats = all.map(({ source, path, sizeBytes, usedBytes, state }) => ({
+    filesystem: source,
+    mountedOn: path,
+    size: BigInt(state === 'failed' ? 0 : sizeBytes),
+    available: BigInt(state === 'failed' ? 0 : sizeBytes - usedBytes),
+  }));
+
+  return { stats };
 }
 
 export async function* readFile(call: Call, path: string): AsyncGenerator<{ bytes: Uint8Array }> {
@@ -345,6 +347,7 @@ function kernelLines(view: RunningView): readonly string[] {
     ...deviceLog(view).map((line) => `kern: warning: ${at}: ${line}`),
     `user: warning: ${at}: [talos] [initramfs] booting Talos ${view.run.version.text}`,
     ...view.machine.kernelLog.map((line) => `kern: warning: ${at}: ${line}`),
+    ...injectedKernelLines(view),
   ];
 }
 

@@ -30,7 +30,12 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
     case 'config-ignored':
       return updateMachine(turn, { ignoresConfig: true });
     case 'kernel-log':
-      return updateMachine(turn, { kernelLog: [...machineOf(turn).kernelLog, fault.line] });
+    case 'pressure':
+    case 'mount':
+    case 'smart-fails':
+      return updateMachine(turn, {
+        vitalFaults: [...(machineOf(turn).vitalFaults ?? []), { ...fault, since: turn.now }],
+      });
     case 'images':
       return updateMachine(turn, {
         imageLoad: { unusedBytes: fault.unusedBytes ?? 0, pulling: fault.pulling, since: turn.now },
@@ -83,6 +88,7 @@ function heal(turn: Turn): void {
     swapsDiskNames: false,
     hasZeroOffsets: false,
     kernelLog: [],
+    vitalFaults: undefined,
     bootError: undefined,
     missingImages: [],
     silentTimeServers: [],

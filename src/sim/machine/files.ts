@@ -12,6 +12,7 @@ import { visibleContents } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 import { loaderVariables } from './boot-loader.ts';
 import { storedLog } from './stored-log.ts';
+import { vitalFiles } from './vitals.ts';
 
 /** The official extension configures Cloud Hypervisor. */
 const STOCK_KATA_CONFIG = ['/usr/local/share/kata-containers/configuration.toml', '[hypervisor.clh]\n'] as const;
@@ -49,6 +50,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
       '/etc/os-release',
       `NAME="Talos"\nID=talos\nVERSION_ID=${run.version.text}\nPRETTY_NAME="Talos (${run.version.text})"\n`,
     ],
+    ...vitalFiles(view),
     ['/etc/hostname', `${view.network.hostname}\n`],
     ['/etc/resolv.conf', view.network.nameservers.map((server) => `nameserver ${server}\n`).join('')],
     ['/etc/cri/containerd.toml', containerdConfig(view)],

@@ -14,6 +14,7 @@ import type { ImageLoad } from './image-space.ts';
 import type { WrittenFile } from './written-files.ts';
 import type { PhysicalNetwork } from './surroundings.ts';
 import type { Seed } from '../seeded.ts';
+import type { VitalFault } from './vitals.ts';
 
 export type Stage =
   | 'unknown'
@@ -336,8 +337,10 @@ export interface Machine {
   /** True while META, EPHEMERAL and user volumes are reported at offset 0. */
   readonly hasZeroOffsets?: boolean;
   readonly clockSkewMs: number;
-  /** Additional lines of the kernel log, until the fault is cleared. */
+  /** Additional lines of the kernel log that have no time of their own, until the fault is cleared. */
   readonly kernelLog: readonly string[];
+  /** In the order of their injection. */
+  readonly vitalFaults?: readonly VitalFault[];
   readonly writtenFiles: readonly WrittenFile[];
   /** Name prefixes of images that cannot be pulled, until the fault is cleared. */
   readonly missingImages: readonly string[];

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { createColours } from '../../../src/cli/terminal/colours.ts';
-import { findFullVolumes } from '../../../src/app/nodes/full-volumes.ts';
 import { once } from '../../../src/base/once.ts';
 import { sleep } from '../../../src/base/system.ts';
 import { renderStatusScreen, type StatusScreen } from '../../../src/cli/terminal/status-screen.ts';
@@ -66,18 +65,6 @@ gitops: { flux: { repo: "https://git.example/ops" } }
       /@1a2b3c4/,
     ])
       expect(verbose).toMatch(text);
-  });
-
-  test('status lists a volume that is nearly full, and no other', async () => {
-    const screen = await screenOf(await running());
-    const free: Readonly<Record<string, number>> = { 'cp-1': 16, 'cp-2': 4 };
-    const fullVolumes = await findFullVolumes(screen.observation.nodes, async (node) => {
-      const availableBytes = free[node];
-      if (availableBytes === undefined) throw new Error('no answer');
-      return [{ filesystem: '/dev/sdb1', mountedOn: '/var/mnt/data', sizeBytes: 100, availableBytes }];
-    });
-
-    await expectScreen('status-full-volume', (columns) => renderStatusScreen({ ...screen, fullVolumes, columns }), 15);
   });
 
   test("a drain has no notice about the single replicas of Flux' controllers", async () => {

@@ -21,6 +21,7 @@ interface Row {
 
 const PLANE = 'node-1';
 const WORKER = 'node-3';
+const POD_VOLUME = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi/pvc-1/mount';
 const RESTART = { kind: 'restart' } as const;
 const on =
   (node: string, ...faults: readonly MachineFault[]) =>
@@ -100,6 +101,20 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
     cause: 'check-waits',
     exit: 0,
   },
+  pressure: {
+    make: on(WORKER, { kind: 'pressure', resource: 'io', percent: 90 }),
+    cause: 'node-under-pressure',
+    exit: 0,
+    alert: 'NodeUnderPressure',
+  },
+  mount: {
+    make: on(WORKER, { kind: 'mount', source: '/dev/sdb1', path: POD_VOLUME, sizeBytes: 1e9, usedBytes: 1e9 }),
+    cause: 'volume-filling',
+    exit: 0,
+    alert: 'VolumeFilling',
+  },
+  // This Talos does not report SMART.
+  'smart-fails': { make: on(WORKER, { kind: 'smart-fails', disk: 'sda', message: 'worn out' }) },
   images: {
     make: on(WORKER, { kind: 'images', pulling: { image: 'a.test/b:1', sizeBytes: 1e13 } }),
     cause: 'disk-full',

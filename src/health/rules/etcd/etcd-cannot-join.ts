@@ -6,6 +6,7 @@ export const etcdCannotJoin: Rule = {
   component: 'etcd',
   follows: ['machine', 'link', 'time', 'peers', 'images', 'etcd-member', 'etcd'],
   reads: ['observation'],
+  quotesLogs: true,
   normalDuring: ['boot', 'run'],
   title: 'The control plane has not joined etcd',
   why: 'A new control plane finds the members through the Kubernetes API at the endpoint, and etcd accepts no new member while an existing one is down.',

@@ -9,6 +9,7 @@ export const moduleNotLoaded: Rule = {
   id: 'module-not-loaded',
   component: 'extensions',
   reads: ['node-state'],
+  quotesLogs: true,
   title: 'A kernel module cannot be loaded',
   why: 'The config lists the module, but its name or a parameter is wrong, or the image lacks the extension that provides it.',
   settings: KERNEL_MODULES,

@@ -7,6 +7,7 @@ export const installFails: Rule = {
   component: 'install',
   follows: ['link', 'gateway', 'dns', 'time', 'images'],
   reads: ['observation'],
+  quotesLogs: true,
   title: 'The install has failed',
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
   settings: [],

@@ -26,6 +26,7 @@ export const nodeNotRegistered: Rule = {
     'endpoint',
   ],
   reads: ['observation'],
+  quotesLogs: true,
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
   why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',

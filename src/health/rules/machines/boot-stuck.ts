@@ -6,6 +6,7 @@ export const bootStuck: Rule = {
   id: 'boot-stuck',
   component: 'kubelet',
   reads: ['observation'],
+  quotesLogs: true,
   title: 'The boot stops before the kubelet starts',
   why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',
   settings: ['machine.files', 'machine.disks'],

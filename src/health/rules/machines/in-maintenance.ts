@@ -6,6 +6,7 @@ export const inMaintenance: Rule = {
   id: 'in-maintenance',
   component: 'machine',
   reads: ['observation'],
+  quotesLogs: true,
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
   settings: [],

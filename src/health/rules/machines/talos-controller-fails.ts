@@ -19,6 +19,7 @@ export const talosControllerFails: Rule = {
   component: 'upkeep',
   follows: COMPONENTS.slice(COMPONENTS.indexOf('machine'), COMPONENTS.indexOf('pod-traffic')),
   reads: ['node-state'],
+  quotesLogs: true,
   severity: 'warning',
   title: 'A Talos controller keeps failing',
   why: 'Talos starts it again and again. Until it succeeds, what it manages may not follow the config.',

@@ -7,6 +7,7 @@ export const addressTaken: Rule = {
   id: 'address-taken',
   component: 'link',
   reads: ['connections', 'node-state'],
+  quotesLogs: true,
   title: 'Another machine answers ARP for an address of the cluster',
   why: 'Traffic for the VIP or for a node goes to that machine, always or intermittently.',
   remedy:

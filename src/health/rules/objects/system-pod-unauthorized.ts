@@ -14,6 +14,7 @@ export const systemPodUnauthorized: Rule = {
   component: 'permissions',
   follows: ['time', 'etcd', 'control-plane', 'api'],
   reads: ['node-state'],
+  quotesLogs: true,
   fails: 'status',
   normalDuring: ['boot', 'run'],
   title: 'The API server refuses the tokens of system pods',

@@ -1,6 +1,6 @@
 import { counted } from '../../../base/plural.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
-import { listedDisk, readDiskErrors, volumesOn, type DiskErrors } from '../../disk-errors.ts';
+import { describeDisk, readDiskErrors, volumesOn, type DiskErrors } from '../../disk-errors.ts';
 import type { NodeEvidence } from '../../evidence.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import type { Detection, Rule } from '../../rule.ts';
@@ -59,7 +59,7 @@ function detectionOf({ device, lines }: DiskErrors, node: NodeEvidence, now: num
   const isError = isLasting || (node.problems ?? []).length > 0;
   const shapes = new Map(lines.map(({ text }) => [text.replaceAll(/\w*\d\w*/g, '#'), condenseMessage(text)]));
   const quoted = [...shapes.values()];
-  const message = `The disk ${describeDisk(device, node, volumes)} has had errors in this boot`;
+  const message = `The disk ${describeDisk(device, node)} has had errors in this boot`;
 
   return {
     node: node.name,
@@ -72,20 +72,4 @@ function detectionOf({ device, lines }: DiskErrors, node: NodeEvidence, now: num
       ...(lines.length > Math.min(quoted.length, 4) ? [`${counted(lines.length, 'such line')} in all`] : []),
     ],
   };
-}
-
-/** Device names change between boots, so a person finds the disk by its model and serial number. */
-function describeDisk(device: string, node: NodeEvidence, volumes: readonly string[]): string {
-  const disk = listedDisk(device, node);
-  const system = node.facts.systemDisk?.devPath === `/dev/${device}` ? node.facts.systemDisk : undefined;
-  const serial = disk?.serial ?? system?.serial;
-  const link = disk?.symlinks?.find((path) => path.includes('/by-id/'));
-  const parts = [
-    disk?.model,
-    serial === undefined ? (link ?? disk?.wwid) : `serial number ${serial}`,
-    disk === undefined ? 'not listed by the node' : undefined,
-    volumes.length === 0 ? undefined : `with ${volumes.join(', ')}`,
-  ].filter(Boolean);
-
-  return parts.length === 0 ? device : `${device} (${parts.join(', ')})`;
 }

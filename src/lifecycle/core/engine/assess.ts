@@ -40,8 +40,8 @@ export interface Assessment extends Planned {
 
 export interface AssessDeps {
   readonly clock: Clock;
-  /** Reads each node's kernel log, for file systems that were shut down. */
-  readonly checksFileSystems?: boolean;
+  /** Adds further sources before the rules run. It shares the answers of Kubernetes with the checks. */
+  addEvidence?(basics: Evidence): Promise<Evidence>;
   read(): Promise<Planned>;
   /** Absent if the cluster must already be as the file says. */
   findPending?(seen: Planned): Promise<PendingEdits>;
@@ -94,12 +94,11 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     deps.findRun({ observation, plan, conditions }),
     deps.readUpkeep(observation),
   ]);
-  const evidence = await gatherBasics(input, {
+  const basics = await gatherBasics(input, {
     observation,
     conditions,
     run,
     upkeep,
-    checksFileSystems: deps.checksFileSystems,
     findings: plan.findings,
     // A run has printed them with its plan.
     clusterFindings: deps.findPending === undefined ? undefined : clusterFindings(plan, observation),
@@ -108,6 +107,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     sealedNodes: sealedNodes(input.cluster, observation),
   });
 
+  const evidence = (await deps.addEvidence?.(basics)) ?? basics;
   const causes = diagnose(evidence);
 
   return {

@@ -42,7 +42,7 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
 }
 
 /** A caller that polls can pass `findRun`, since it sees a run's heartbeats come. */
-export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'checksFileSystems'>> {
+export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'addEvidence'>> {
   readonly upkeep?: UpkeepRequest;
   /** Recheck transient faults and failed reads for a few seconds. It is meant for one-off status checks. */
   readonly isPatient?: boolean;

@@ -9,6 +9,7 @@ import { contentOf, mappedDevices } from '../volumes.ts';
 import { volumeProto } from './health-protos.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { prettySize } from '../disk-expression.ts';
+import { smartStatuses } from '../vitals.ts';
 
 export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'Disks.block.talos.dev': ({ machine }) => [
@@ -28,6 +29,7 @@ export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
           devPath: `/dev/${disk.name}`,
         });
   },
+  'SMARTStatuses.block.talos.dev': smartStatuses,
   'BlockDevices.block.talos.dev': blockDevices,
   'DiscoveredVolumes.block.talos.dev': discoveredVolumes,
   'VolumeStatuses.block.talos.dev': volumeStatuses,

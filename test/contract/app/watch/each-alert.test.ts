@@ -8,6 +8,7 @@ import type { MachineFault } from '../../../../src/sim/faults.ts';
 import { deployWithClaim } from '../../../support/backed-up-volumes.ts';
 import { BREAKING_EDITS } from '../../../support/breaking-edits.ts';
 import { putObject } from '../../../support/put-object.ts';
+import { SILENT_FAULTS } from '../../../support/silent-faults.ts';
 import type { CommandOptions } from '../../../support/simulated-fleet.ts';
 import { watchedFleet } from '../../../support/watched-fleet.ts';
 import { SERVER_ERROR } from '../../../support/kubernetes-requests.ts';
@@ -175,11 +176,13 @@ const ALERTS: Readonly<Record<string, Row>> = {
   ApplyHeld: { flags: '--apply', make: append('patches: [{ machine: { env: { A: private } } }]') },
 };
 
-test('the table has each alert of the manual', () => {
+test('this table and that of the silent faults have each alert of the manual', () => {
   const manual = readFileSync('docs/reference/behaviour/watch.md', 'utf8');
   const firstCells = manual.match(/^\| `[A-Z][^|]*/gm) ?? [];
 
-  expect(Object.keys(ALERTS).toSorted()).toEqual(firstCells.join().match(/\w+/g)?.toSorted());
+  const silent = new Set(SILENT_FAULTS.map(({ alert }) => alert));
+
+  expect([...Object.keys(ALERTS), ...silent].toSorted()).toEqual(firstCells.join().match(/\w+/g)?.toSorted());
 });
 
 test.each(Object.entries(ALERTS))('%s is raised', async (name, { nodes = 1, flags = '', make, options }) => {

@@ -1,0 +1,104 @@
+/** Finds the Deployments and StatefulSets that had ready pods, and have none. */
+import { conditionOf, isBeingDeleted, namespacedName, titleOf } from '../../kubernetes/kinds/fields.ts';
+import { isActive, type Pod } from '../../kubernetes/kinds/pods.ts';
+import { podCounts, type WorkloadObject } from '../../kubernetes/kinds/workloads.ts';
+import { selects } from '../../kubernetes/label-selector.ts';
+import { toTroubledPod } from '../gather/kubernetes.ts';
+import type { History } from './history.ts';
+import type { DownWorkload } from './vitals.ts';
+
+export const DOWN_AFTER_MS = 3 * 60_000;
+
+/** A condition that changes later than this after the creation of its object has had another value in between. */
+const SETTLED_MS = 15_000;
+
+/** A container that has restarted this often has been backing off for about three minutes. */
+const CRASHES = 5;
+
+export function nextIdleWorkloads(
+  before: History['workloads'],
+  workloads: readonly WorkloadObject[],
+  now: number,
+): History['workloads'] {
+  const entries = workloads
+    .filter((workload) => podCounts(workload).ready === 0)
+    .map((workload) => {
+      const existed = workload.metadata.creationTimestamp < before.at - SETTLED_MS;
+      const known = before.idle[keyOf(workload)];
+      const since = podCounts(workload).desired === 0 ? undefined : (known?.since ?? now);
+
+      return [keyOf(workload), { hadReady: known?.hadReady ?? existed, since }] as const;
+    });
+
+  return { at: now, idle: Object.fromEntries(entries) };
+}
+
+/** `listPods` is called only for the namespaces of workloads without a ready pod. */
+export async function findDownWorkloads(
+  workloads: readonly WorkloadObject[],
+  { at: now, idle }: History['workloads'],
+  listPods: (namespace: string) => Promise<readonly Pod[]>,
+): Promise<readonly DownWorkload[]> {
+  const found = workloads.map(async (workload): Promise<readonly DownWorkload[]> => {
+    const { kind, metadata, spec } = workload;
+    const { hadReady = false, since: seenSince } = idle[keyOf(workload)] ?? {};
+    if (seenSince === undefined || isBeingDeleted(workload) || now - metadata.creationTimestamp < DOWN_AFTER_MS)
+      return [];
+
+    const all = await listPods(metadata.namespace ?? '');
+    const pods = all.filter((pod) => isActive(pod) && selects(spec.selector, pod));
+    const since = Math.min(seenSince, unreadySince(workload, pods) || now);
+    if (now - since < DOWN_AFTER_MS || !(hadReady || showsPastReadiness(workload, pods))) return [];
+
+    return [{ kind, name: namespacedName(workload), since, pods: pods.map((pod) => stateOf(pod, now)) }];
+  });
+
+  return (await Promise.all(found)).flat();
+}
+
+/** A workload that is deleted and created again starts afresh. */
+function keyOf(workload: WorkloadObject): string {
+  return `${titleOf(workload)} ${workload.metadata.creationTimestamp}`;
+}
+
+/** By the objects alone, for the doctor and for a watcher that has just started. 0 if they have no times. */
+function unreadySince(workload: WorkloadObject, pods: readonly Pod[]): number {
+  const available = conditionOf(workload, 'Available');
+  if (pods.length === 0) return available?.status === 'False' ? available.lastTransitionTime : 0;
+
+  return Math.max(...pods.map(podUnreadySince));
+}
+
+/** A container without a probe is ready for a moment after each restart, which does not count. */
+function podUnreadySince(pod: Pod): number {
+  const changedAt = conditionOf(pod, 'Ready')?.lastTransitionTime || pod.metadata.creationTimestamp;
+  const isCrashing = pod.status.containerStatuses.some(
+    ({ restartCount, state }) => restartCount >= CRASHES && state.waiting?.reason === 'CrashLoopBackOff',
+  );
+
+  return isCrashing && changedAt > 0 ? changedAt - DOWN_AFTER_MS : changedAt;
+}
+
+function showsPastReadiness(workload: WorkloadObject, pods: readonly Pod[]): boolean {
+  const createdAt = workload.metadata.creationTimestamp;
+  if (workload.kind === 'Deployment') {
+    const hasRolledOut = conditionOf(workload, 'Progressing')?.reason === 'NewReplicaSetAvailable';
+    const available = conditionOf(workload, 'Available');
+
+    return hasRolledOut || (available !== undefined && available.lastTransitionTime - createdAt > SETTLED_MS);
+  }
+
+  // A StatefulSet has no conditions. Its pod has changed since it was initialized, or has replaced an earlier one.
+  return pods.some((pod) => {
+    const startedAt = conditionOf(pod, 'Initialized')?.lastTransitionTime ?? pod.metadata.creationTimestamp;
+    const changedAt = conditionOf(pod, 'Ready')?.lastTransitionTime ?? 0;
+
+    return changedAt - startedAt > SETTLED_MS || pod.metadata.creationTimestamp - createdAt > DOWN_AFTER_MS;
+  });
+}
+
+function stateOf(pod: Pod, now: number): DownWorkload['pods'][number] {
+  const reason = toTroubledPod(pod, [], now)?.reason ?? pod.status.phase;
+
+  return { name: namespacedName(pod), node: pod.spec.nodeName, reason: reason === 'Running' ? 'not ready' : reason };
+}

@@ -1,0 +1,209 @@
+import { expect, test } from 'vitest';
+import { SERVICES } from '../../kubernetes/kinds/services.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
+import { DEPLOYMENTS } from '../../kubernetes/kinds/workloads.ts';
+import { findDownWorkloads, nextIdleWorkloads } from './down-workloads.ts';
+import { Forecaster } from './forecasts.ts';
+import { NO_HISTORY, storedHistory } from './history.ts';
+import { kernelEventsIn, MAY_BE_EVENT, withDroppedEvents } from './kernel-events.ts';
+import { parseMountInfo, serverOf } from './mount-table.ts';
+import { nextLoadBalancers, serviceTargets, troubledLoadBalancers } from './service-addresses.ts';
+
+const MINUTE = 60_000;
+const GIB = 2 ** 30;
+const NOW = Date.parse('2027-01-10T12:00:00Z');
+const UID = '11111111-2222-3333-4444-555555555555';
+const ago = (minutes: number) => new Date(NOW - minutes * MINUTE).toISOString();
+
+test.each([
+  ['I/O error, dev sdc, sector 8 op 0x1:(WRITE) flags 0x800', 'io-error sdc'],
+  ['device offline error, dev sdf, sector 8 op 0x1:(WRITE)', 'io-error sdf'],
+  ['EXT4-fs error (device rbd2): __ext4_find_entry:1683: inode #2', 'io-error rbd2'],
+  ['Aborting journal on device sdc-8.', 'fs-failed sdc'],
+  ['Aborting journal on device dm-3-8.', 'fs-failed dm-3'],
+  ['XFS (sdc): Filesystem has been shut down due to log error (0x2).', 'fs-failed sdc'],
+  ['BTRFS info (device sdb state E): forced readonly', 'fs-failed sdb'],
+  ['XFS (sdc): Mounting V5 Filesystem 1a2b', 'fs-mounted sdc'],
+  ['EXT4-fs (sdc): unmounting filesystem 1a2b.', 'fs-mounted sdc'],
+  [' connection1:0: detected conn error (1020)', 'iscsi-lost '],
+  ['nfs: server nas.lan not responding, still trying', 'nfs-silent nas.lan'],
+  ['nfs: server nas.lan OK', 'nfs-back nas.lan'],
+  ['e1000e 0000:00:1f.6 eno1: NIC Link is Down', 'carrier-lost eno1'],
+  ['r8169 0000:01:00.0 enp1s0: Link is Down', 'carrier-lost enp1s0'],
+  [
+    `oom-kill:constraint=CONSTRAINT_MEMCG,nodemask=(null),task_memcg=/kubepods/burstable/pod${UID}/0a1b,task=java`,
+    `limit-kill ${UID}`,
+  ],
+  [
+    `oom-kill:constraint=CONSTRAINT_NONE,global_oom,task_memcg=/kubepods/pod${UID}/0a1b,task=java`,
+    `kernel-kill ${UID}`,
+  ],
+  ['oom-kill:constraint=CONSTRAINT_NONE,global_oom,task_memcg=/podruntime/kubelet,task=kubelet', 'kernel-kill '],
+  [`[talos] Sending SIGKILL to cgroup {"cgroup": "/sys/fs/cgroup/kubepods/besteffort/pod${UID}"}`, `talos-kill ${UID}`],
+  [
+    '[talos] link state changed {"controller": "network.LinkStatusController", "link": "eno1", "up": false}',
+    'link-down eno1',
+  ],
+  ['[talos] link state changed {"link": "eno1", "up": true}', undefined],
+  ['[talos] service[cri] failed: I/O error, dev sdc, sector 8', undefined],
+  ['I/O error, dev sdc, sector 8 op 0x3:(DISCARD)', undefined],
+])('the kernel line %j is the event %j', (line, event) => {
+  const lines = [{ at: NOW, text: `kern:     err: [${ago(0)}]: ${line}` }].filter(({ text }) =>
+    MAY_BE_EVENT.test(text),
+  );
+
+  expect(kernelEventsIn(lines).map(({ kind, subject }) => `${kind} ${subject}`)).toEqual(
+    event === undefined ? [] : [event],
+  );
+});
+
+test('an event outlives the ring buffer, and is not counted twice while the buffer has it', () => {
+  const old = { at: 1, kind: 'fs-failed', subject: 'sdc' } as const;
+  const kept = { ...old, at: 5 };
+
+  expect(withDroppedEvents([kept], [old, kept], 3)).toEqual([old, kept]);
+});
+
+test.each([
+  ['rw,relatime', 'ext4 /dev/sdc rw', [undefined]],
+  ['rw,relatime', 'ext4 /dev/sdc ro,stripe=4', [true]],
+  ['rw,relatime', 'ext4 /dev/sdc rw,emergency_ro', [true]],
+  ['rw,relatime', 'ext4 /dev/sdc rw,errors=remount-ro', [undefined]],
+  ['ro,relatime', 'ext4 /dev/sdc ro', [undefined]],
+  ['rw,relatime', 'tmpfs tmpfs ro', []],
+])('a volume that is mounted %s on %s was forced read-only: %j', (own, fileSystem, forced) => {
+  const line = `91 30 8:32 / /var/lib/kubelet/pods/${UID}/volumes/kubernetes.io~csi/pvc-1/mount ${own} shared:7 - ${fileSystem}\n`;
+
+  expect(parseMountInfo(line).map(({ isForcedReadOnly }) => isForcedReadOnly)).toEqual(forced);
+});
+
+test.each([
+  ['nas.lan:/data', 'nas.lan'],
+  ['[fd00::1]:/data', 'fd00::1'],
+  ['//nas/share', 'nas'],
+  ['/dev/disk/by-path/ip-10.0.4.5:3260-iscsi', undefined],
+])('the server of %s is %s', (source, server) => {
+  expect(serverOf(source)).toBe(server);
+});
+
+test.each([
+  ['fills within two hours', (minute: number) => minute * 0.8, 3],
+  ['fills within twenty hours', (minute: number) => minute * 0.07, 33],
+  ['fills within three days', (minute: number) => minute * 0.02, undefined],
+  ['gets one large image', (minute: number) => (minute < 10 ? 0 : Math.min(minute - 9, 2) * 10), undefined],
+  ['grows and is compacted again', (minute: number) => (minute === 0 ? 20 : (minute % 50) * 0.3), undefined],
+])('a volume that %s gets a forecast in time, or none', (_, growthGib, expected) => {
+  const forecaster = new Forecaster();
+  const minutes = Array.from({ length: 120 }, (__, minute) => minute);
+
+  const first = minutes.find((minute) => {
+    const usage = {
+      node: 'w-1',
+      volume: 'default/db',
+      sizeBytes: 100 * GIB,
+      availableBytes: (80 - growthGib(minute)) * GIB,
+    };
+    return 'default/db' in forecaster.next({}, [usage], NOW + minute * MINUTE);
+  });
+
+  expect(first === undefined ? undefined : Math.ceil(first / 3) * 3).toBe(expected);
+});
+
+function service(addresses: readonly string[], { labels = {}, type = 'LoadBalancer', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {}) {
+  const status = { loadBalancer: { ingress: addresses.map((ip) => ({ ip })) } };
+  const metadata = { namespace: 'default', name: 'web', labels };
+
+  return SERVICES.parse({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata,
+    spec: { type, ports, selector: { app: 'web' } },
+    status,
+  });
+}
+
+test.each([
+  ['gets its first address', [[], ['a']], undefined],
+  ['gains a second address', [['a'], ['a', 'b']], undefined],
+  ['loses its address', [['a'], []], 'a'],
+  ['stays without it for hours', [['a'], [], [], [], [], []], 'a'],
+  ['gets it back', [['a'], [], ['a']], undefined],
+  ['gets another one after a gap', [['a'], [], ['b']], 'a'],
+  ['has had another one for over an hour', [['a'], ['b'], ['b'], ['b'], ['b']], undefined],
+  ['is deleted', [['a'], null], undefined],
+  ['is created again with another address', [['a'], null, ['b']], 'a'],
+])('a LoadBalancer that %s is reported only while an address is missing', (_, polls, former) => {
+  const times = polls.map((__, index) => NOW + index * 25 * MINUTE);
+  let known = {};
+
+  for (const [index, addresses] of polls.entries())
+    known = nextLoadBalancers(known, addresses === null ? [] : [service(addresses)], times[index] ?? 0);
+
+  expect(troubledLoadBalancers(known, times.at(-1) ?? 0)[0]?.former.join()).toBe(former);
+});
+
+function deployment({ replicas = 1, ready = 0, ageMinutes = 600, conditions = [] as object[] }) {
+  const labels = { app: 'web' };
+
+  return DEPLOYMENTS.parse({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace: 'default', name: 'web', creationTimestamp: ago(ageMinutes) },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels } } },
+    status: { readyReplicas: ready, conditions },
+  });
+}
+
+const SHOWN = { 'ichor.dev/show-url': 'true' };
+
+test.each([
+  ['an unlabelled Service', service(['a']), 1, []],
+  ['a labelled LoadBalancer', service(['a'], { labels: SHOWN }), 1, ['a:80']],
+  ['a labelled NodePort', service([], { labels: SHOWN, type: 'NodePort' }), 1, ['node:30080']],
+  ['one that has only UDP', service(['a'], { labels: SHOWN, ports: [{ port: 53, protocol: 'UDP' }] }), 1, []],
+  ['one that is scaled to zero', service(['a'], { labels: SHOWN }), 0, []],
+])('%s is contacted only at a TCP port, and only with the label', (_, object, ready, targets) => {
+  const found = serviceTargets([object], [deployment({ replicas: ready, ready })], 'node');
+
+  expect(found.map(({ host, port }) => `${host}:${port}`)).toEqual(targets);
+});
+
+const unavailableFor = (minutes: number) => [{ type: 'Available', status: 'False', lastTransitionTime: ago(minutes) }];
+const UP = { ready: 1 };
+
+test.each([
+  ['has been down for four polls', [UP, {}, {}, {}, {}], true],
+  ['has been down for three polls', [UP, {}, {}, {}], false],
+  ['has had a ready pod in between', [UP, {}, {}, UP, {}, {}], false],
+  ['is scaled to zero', [UP, ...Array.from({ length: 5 }, () => ({ replicas: 0 }))], false],
+  ['has just been scaled up again', [UP, ...Array.from({ length: 5 }, () => ({ replicas: 0 })), {}], false],
+  ['never had a ready pod', Array.from({ length: 6 }, () => ({ conditions: unavailableFor(600) })), false],
+  ['was down before the first look', [{ conditions: unavailableFor(30) }], true],
+])(
+  'a Deployment that %s counts as down only after three minutes without a pod that it had',
+  async (_, polls, isDown) => {
+    const workloads = polls.map((state) => [deployment(state)]);
+    const status = {
+      phase: 'Pending',
+      conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: ago(polls.length === 1 ? 30 : 0) }],
+    };
+    const metadata = { namespace: 'default', name: 'web-1', labels: { app: 'web' } };
+    let known = NO_HISTORY.workloads;
+
+    for (const [index, all] of workloads.entries())
+      known = nextIdleWorkloads(known, all, NOW - (polls.length - 1 - index) * MINUTE);
+    const down = await findDownWorkloads(workloads.at(-1) ?? [], known, async () => [
+      PODS.parse({ apiVersion: 'v1', kind: 'Pod', metadata, status }),
+    ]);
+
+    expect(down.length > 0).toBe(isDown);
+  },
+);
+
+test.each([
+  ['is an hour old', { ...NO_HISTORY, at: NOW - 60 * MINUTE }, true],
+  ['is two days old', { ...NO_HISTORY, at: NOW - 48 * 60 * MINUTE }, false],
+  ['is damaged', { at: NOW, boots: 7 }, false],
+])('a stored history that %s is used only if it is whole and recent', (_, record, isUsed) => {
+  expect(storedHistory(record, NOW)).toEqual(isUsed ? record : NO_HISTORY);
+});
