@@ -20,6 +20,7 @@ import { benchHistory } from './history.ts';
 import { benchPatches } from './patches.ts';
 import { benchTalosEdits } from './talos-edits.ts';
 import { benchLiveEdit } from './live-edit.ts';
+import { benchWatchCost } from './watch-cost.ts';
 import { benchGrowth } from './growth.ts';
 import { benchVolumeStatus } from './volume-status.ts';
 
@@ -38,6 +39,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   netboot: benchNetboot,
   backup: benchBackup,
   watch: benchWatch,
+  'watch-cost': benchWatchCost,
   talos: benchTalos,
   'talos-bring-up': benchTalosBringUp,
   'talos-daily': benchTalosDaily,

@@ -9,7 +9,7 @@ export function doctorPage(): string {
   const rules = COMPONENTS.flatMap((part) => RULES.filter((rule) => rule.component === part));
   return page(
     'What the doctor knows',
-    `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. Rules marked "all" run in [every view](behaviour/health.md). The doctor finds those marked "text" only when you give it the message.
+    `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. Rules marked "all" run in [every view](behaviour/health.md), and those marked "vitals" in [all but a run](behaviour/health.md#silent-failures). The doctor finds those marked "text" only when you give it the message.
 \`ichor doctor RULE\` prints one entry. A message is checked against the program that prints it, or its source, unless it is marked "assumed".`,
     table(
       ['Rule', 'Runs in', 'Fault', 'Fix', 'Messages'],
@@ -19,7 +19,9 @@ export function doctorPage(): string {
           ? 'text'
           : reads.every((source) => CHEAP_SOURCES.some((one) => one === source))
             ? 'all'
-            : 'doctor',
+            : reads.includes('vitals')
+              ? 'vitals'
+              : 'doctor',
         `${title}. ${why}`,
         remedyText(remedy),
         Object.entries(texts)

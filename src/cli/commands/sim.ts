@@ -8,7 +8,7 @@ import { parseSpeed } from './rehearse.ts';
 
 /** Examples for `--control`. They are duplicated here, so that printing help does not load the simulator. */
 const CONTROL_EXAMPLES = [
-  '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, time-server-silent, disk-missing, install-fails, boot-fails, kernel-log, boot-entry, address, images, file',
+  '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, time-server-silent, disk-missing, install-fails, boot-fails, kernel-log, pressure, mount, smart-fails, boot-entry, address, images, file',
   '{"machine":"cp-1","power":"off"}               or on',
   '{"rule":{"machine":"cp-1","method":"Bootstrap","fault":{"kind":"broken"}}}   adds a rule, written as in a fault script',
   '{"do":"inspect"}                               or release (replies that are held), clear (all rules), install-cni',
