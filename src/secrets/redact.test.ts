@@ -174,3 +174,28 @@ test("an imported argument or manifest leaves Kubernetes' own words readable", (
   expect(redact(text)).toBe(text);
   expect(redact('manager, data: { a: hunter2 }')).toBe(`${REDACTED}, ${REDACTED}`);
 });
+
+describe('a secret of several short lines', () => {
+  const secret = '{\n  "pin": 4711,\n\n  "on":\ttrue\r\n}';
+  const { redact, redactStrictly } = createRedactor([secret]);
+  const block = stringify({ deep: { file: secret.replace('\r', '') } });
+
+  test.each([
+    ['a YAML block', block],
+    ['a block within a block', stringify({ manifest: block })],
+    ['a block within JSON', JSON.stringify({ manifest: block })],
+    ['a block within folded quotes', stringify(block, { defaultStringType: 'QUOTE_DOUBLE' })],
+    ['one line', `cannot parse ${secret.replaceAll(/\s+/g, ' ')}.`],
+  ])('is hidden as a whole in %s', (_, text) => {
+    for (const shown of [redact(text), redactStrictly(text)]) {
+      expect(shown.split(REDACTED)).toHaveLength(2);
+      expect(shown).not.toMatch(/pin|4711|true/);
+    }
+  });
+
+  test('leaves its lines alone elsewhere', () => {
+    const text = '{\n  "on": true\n}\n';
+
+    expect(redactStrictly(text)).toBe(text);
+  });
+});

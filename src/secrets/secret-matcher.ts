@@ -1,4 +1,4 @@
-/** Finds known values in a text: as they are, in their usual encodings, and cut off by an ellipsis. */
+/** Finds known values in a text: as they are, in their usual encodings, with other indentation, and cut off by an ellipsis. */
 import { parsePem } from '../pki/pem.ts';
 import { decodePem } from './bundle.ts';
 
@@ -23,6 +23,8 @@ export class SecretMatcher {
   readonly #encoded = new Set<string>();
   /** The forms of all values by the hash of their first four characters, longest first. */
   readonly #forms = new Map<number, string[]>();
+  /** The words of each value that has several lines, in each quoted form. */
+  readonly #blocks: Block[] = [];
 
   add(value: string): void {
     if (value.length < MIN_LENGTH || this.#values.has(value)) return;
@@ -30,6 +32,8 @@ export class SecretMatcher {
     this.#values.add(value);
     const texts = [...new Set(withPieces(value))].filter((text) => !this.#encoded.has(text));
     for (const text of texts) this.#encoded.add(text);
+
+    this.#blocks.push(...texts.flatMap(blocksOf));
 
     // A long manifest has thousands of lines that begin alike, so each list is sorted only once.
     const grownLists = new Set<string[]>();
@@ -58,8 +62,64 @@ export class SecretMatcher {
       }
     }
 
-    return matches;
+    const blocks = this.#blocks.flatMap((block) => findBlock(text, block));
+
+    return blocks.length === 0 ? matches : [...matches, ...blocks].sort((a, b) => a.start - b.start);
   }
+}
+
+/**
+ * A value of several lines. YAML indents and folds it, so it is matched by its words, whatever space is between them. That hides the lines
+ * that are too short to be hidden by themselves.
+ */
+interface Block {
+  readonly first: string;
+  readonly rest: readonly string[];
+  /** With one space between the words. */
+  readonly length: number;
+}
+
+/** One character of white space, as it is or escaped. */
+const SPACE = /\s|\\+[nrt\s]/y;
+
+function blocksOf(text: string): readonly Block[] {
+  if (!text.trim().includes('\n')) return [];
+
+  const line = text.trim().replaceAll(/\s+/g, ' ');
+
+  return [...new Set([line, ...quotedForms(line)])].map((form) => {
+    const [first = '', ...rest] = form.split(' ');
+    return { first, rest, length: form.length };
+  });
+}
+
+function findBlock(text: string, { first, rest, length }: Block): readonly Match[] {
+  const matches: Match[] = [];
+  if (text.length < length) return matches;
+
+  for (let start = text.indexOf(first); start >= 0; start = text.indexOf(first, start + 1)) {
+    const end = endOfWords(text, start + first.length, rest);
+    if (end !== undefined) matches.push({ start, end, isOrdinary: length < MIN_DISTINCT_LENGTH });
+  }
+
+  return matches;
+}
+
+/** Undefined unless these words follow `start`, each after some space. */
+function endOfWords(text: string, start: number, words: readonly string[]): number | undefined {
+  let at = start;
+
+  for (const word of words) {
+    do {
+      SPACE.lastIndex = at;
+      if (!SPACE.test(text)) return undefined;
+      at = SPACE.lastIndex;
+    } while (!text.startsWith(word, at));
+
+    at += word.length;
+  }
+
+  return at;
 }
 
 function hashAt(text: string, start: number): number {

@@ -295,3 +295,19 @@ it('a plaintext password in a patch is redacted, even in a document of unknown k
   expect(stdout, stderr).toContain('password: <redacted>');
   expect(stdout + stderr).not.toContain('hush-hush');
 });
+
+it.each([
+  ['alone in a block', '"${LOGIN}"'],
+  ['within other text', '"before: {}\\n${LOGIN}\\nafter: true\\n"'],
+])('the short lines of a secret are redacted %s', async (_, content) => {
+  const patch = `{ machine: { files: [{ path: /var/login, op: create, permissions: 0o600, content: ${content} }] } }`;
+  const text = `${fileOf({ controlPlanes: 1 })}variables: { LOGIN: { env: LOGIN } }\npatches: [${patch}]\n`;
+  writeFileSync(join(folder, 'lines.yaml'), text);
+  const LOGIN = '{\n  pin: 4711x\n  url: https://vault.example\n\n  zebra\n}';
+
+  const { stdout, stderr } = await runInProcess(['render', '--file', 'lines.yaml'], folder, { LOGIN });
+
+  expect(stdout, stderr).toContain('path: /var/login');
+  expect(stdout + stderr).not.toMatch(/4711x|zebra|vault/);
+  expect(stdout).toContain(': true');
+});
