@@ -1,5 +1,6 @@
 /** A cluster's first secret variable takes one command. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { Encrypter } from 'age-encryption';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { checked } from '../../../../test/support/checked.ts';
@@ -61,6 +62,21 @@ test('`secrets set` creates no file whose rule would leave the value in the clea
 
   expect([code, stderr]).toEqual([4, expect.stringContaining('would leave token in the clear')]);
   expect(existsSync(folder.path('vars.sops.yaml'))).toBe(false);
+});
+
+test('`secrets decrypt` prints no binary file, but writes it unchanged', async () => {
+  const { folder, ichor, recipient } = await initialised();
+  const bytes = Buffer.from([0x1f, 0x8b, 0xff, 0x00, 0xfe]);
+  const encrypter = new Encrypter();
+  encrypter.addRecipient(recipient);
+  writeFileSync(folder.path('data.age'), await encrypter.encrypt(bytes));
+
+  const printed = await ichor('secrets decrypt data.age');
+  const written = await ichor('secrets decrypt data.age --to data');
+
+  expect(printed).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('--to FILE') });
+  expect(written.code, written.stderr).toBe(0);
+  expect(readFileSync(folder.path('data'))).toEqual(bytes);
 });
 
 test('the hint for a variable outside a patch says that only patches expand it', async () => {

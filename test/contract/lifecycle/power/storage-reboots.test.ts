@@ -6,6 +6,7 @@ import { textAt } from '../../../../src/sim/machine/tree.ts';
 import { runConsenting } from '../../../support/any-operation.ts';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
+import { SERVER_ERROR } from '../../../support/kubernetes-requests.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
 
 function clusterOf(controlPlanes: number, workers = 0) {
@@ -108,6 +109,26 @@ describe.each([
     expect(said(world)).toMatch(/going on, [^"]*default\/data is still attached/);
     expect(world.clock.now() - start).toBeLessThan(seconds * 1_000);
   });
+});
+
+test('a shutdown of the cluster stops the pods with network volumes, although its plan could not read them', async () => {
+  const method = 'GET /api/v1/persistentvolumes';
+  const world = await CLUSTERS.four({
+    onEvent(event) {
+      if (event.kind === 'step-started') world.simulation.faults.clear();
+    },
+  });
+  putVolume(world);
+  attachTo(world, 'cp-1');
+  await deploy(world);
+  const failed: string[] = [];
+  world.simulation.faults.onHit((hit) => failed.push(hit.method));
+  world.simulation.faults.add({ method, fault: SERVER_ERROR });
+
+  expect(await world.work({ verb: 'shutdown-all' })).toMatchObject({ exit: 0 });
+  expect(failed).toContain(method);
+  expect(said(world)).toContain('default/data is still attached');
+  expect(placedPods(world)).toEqual([]);
 });
 
 test('a pod with a local volume is left alone', async () => {
