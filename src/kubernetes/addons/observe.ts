@@ -8,7 +8,6 @@ import {
   STATEFUL_SETS,
   type WorkloadObject,
 } from '../kinds/workloads.ts';
-import { RUNS_NOWHERE } from '../unready-pod.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer, Manifest } from '../port.ts';
 import type { ObjectReference } from './manifests.ts';
 import { ownerOf, ownerText, type Owner } from './owner.ts';
@@ -126,6 +125,8 @@ export interface RunningProduct {
   readonly why?: string;
   /** How many nodes lack a ready pod of its DaemonSet, if any do. */
   readonly unreadyPods?: number;
+  /** Its DaemonSet selects no node. */
+  readonly runsNowhere?: true;
 }
 
 /** Maps upstream DaemonSet names to network plugins. */
@@ -212,7 +213,7 @@ export function runningProducts(
 function runningProduct(product: string, live: LiveObject, owner: Owner): RunningProduct {
   const workload = parseWorkload(live);
   const isNowhere = workload.status.desiredNumberScheduled === 0;
-  const state = isNowhere ? ({ kind: 'progressing', why: RUNS_NOWHERE } as const) : stateOf(live);
+  const state = isNowhere ? ({ kind: 'progressing', why: 'no node can run its pods' } as const) : stateOf(live);
 
   return {
     product,
@@ -224,5 +225,6 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
     isReady: state.kind === 'current',
     why: state.kind === 'current' ? undefined : state.why,
     unreadyPods: 'unreadyPods' in state ? state.unreadyPods : undefined,
+    runsNowhere: isNowhere || undefined,
   };
 }

@@ -1,4 +1,6 @@
 /** Derives an add-on's state from an observation. The planner and the steps share this code, so they never disagree. */
+import type { RunningProduct } from '../../kubernetes/addons/observe.ts';
+import type { Judgement } from '../core/step/step-kind.ts';
 import type { AddonObservation, ForeignAddon } from '../../kubernetes/addons/observe.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Recipe } from '../../addons/recipe.ts';
@@ -101,14 +103,35 @@ export function isApplied(wanted: WantedAddon, state: AddonState): boolean {
   return !needsWrite(wanted, state) && (state.installed?.handedOver.length ?? 0) === 0;
 }
 
+interface Unready {
+  /** The object, and why it is not ready. */
+  readonly what: string;
+  readonly runsNowhere?: true;
+}
+
 /** The first object that a step still waits for. With `awaitsOnlyAgent`, only the CNI's agent counts. */
 export function unreadyObject(
   { addon, awaitsOnlyAgent }: { readonly addon: string; readonly awaitsOnlyAgent?: true },
   observation: Observation,
-): string | undefined {
-  if (awaitsOnlyAgent !== true) return addonState(addon, observation).installed?.unready[0];
-  const agent = (observation.platform && valueOf(observation.platform))?.networkAgents.find(({ isReady }) => !isReady);
-  return agent && `${agent.object} (${agent.why ?? 'not ready'})`;
+): Unready | undefined {
+  if (awaitsOnlyAgent !== true) return firstOf(addonState(addon, observation).installed?.unready);
+
+  const agents = (observation.platform && valueOf(observation.platform))?.networkAgents;
+  return unreadyProduct(agents?.find(({ isReady }) => !isReady));
+}
+
+export function firstOf([what]: readonly string[] = []): Unready | undefined {
+  return what === undefined ? undefined : { what };
+}
+
+export function unreadyProduct(product: RunningProduct | undefined): Unready | undefined {
+  if (product === undefined || product.isReady) return undefined;
+
+  return { what: `${product.object} (${product.why ?? 'not ready'})`, runsNowhere: product.runsNowhere };
+}
+
+export function awaitReadiness({ what, runsNowhere }: Unready, wayBack: string | undefined): Judgement {
+  return { kind: 'pending', waitingFor: what, hint: [podsHint(what), wayBack].filter(Boolean).join(' '), runsNowhere };
 }
 
 export function podsHint(object: string): string {

@@ -80,7 +80,7 @@ function judge(title: string, observation: Observation, accepted: number): Judge
   if (installed === undefined) return pending(`the objects of ${title}`);
   if (accepted === 0 || installed.stale !== undefined) return due(`${title} to get its previous values`);
 
-  const unready = unreadyObject({ addon: 'cni', awaitsOnlyAgent: true }, observation);
+  const unready = unreadyObject({ addon: 'cni', awaitsOnlyAgent: true }, observation)?.what;
 
   return unready === undefined ? done(`${title} runs with its previous values`) : pending(unready, podsHint(unready));
 }

@@ -35,11 +35,13 @@ import type { ClusterStep } from '../../core/step/step.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import {
   addonState,
+  awaitReadiness,
+  firstOf,
   isApplied,
   needsUpdate,
   needsWrite,
-  podsHint,
   unreadyObject,
+  unreadyProduct,
   wantedRecipes,
   type AddonState,
   type WantedAddon,
@@ -231,11 +233,10 @@ function judgeReadiness(
   const awaitsFirstSync = hasCalled && args.isUpdate !== true;
   const unready =
     unreadyObject(args, observation) ??
-    (awaitsFirstSync ? state.installed?.unsynced?.[0] : undefined) ??
-    (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
-  if (unready === undefined) return undefined;
+    (awaitsFirstSync ? firstOf(state.installed?.unsynced) : undefined) ??
+    unreadyProduct(agent);
 
-  return pending(unready, [podsHint(unready), args.wayBack].filter(Boolean).join(' '));
+  return unready && awaitReadiness(unready, args.wayBack);
 }
 
 /** Ends the step of an add-on that has nothing to run, or not yet. */

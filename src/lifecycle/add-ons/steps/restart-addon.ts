@@ -2,7 +2,7 @@
 import { recipesOf } from '../../../addons/recipes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { addonState, podsHint, unreadyObject } from '../addon-state.ts';
+import { addonState, awaitReadiness, unreadyObject } from '../addon-state.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 
@@ -40,7 +40,7 @@ function judge({ args }: RestartStep, observation: Observation): Judgement {
   if (installed.stale !== undefined) return due(`${installed.stale.join(', ')} to restart`);
 
   const first = unreadyObject(args, observation);
-  if (first !== undefined) return pending(first, [podsHint(first), args.wayBack].filter(Boolean).join(' '));
+  if (first !== undefined) return awaitReadiness(first, args.wayBack);
   if (installed.edits !== undefined)
     return done(`no pod of ${args.title} is restarted while its objects have manual edits`);
 

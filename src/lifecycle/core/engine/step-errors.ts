@@ -1,6 +1,5 @@
 /** Defines the errors with which a step's loop ends, and those that do not end it. */
 import { DownloadError, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
-import { RUNS_NOWHERE } from '../../../kubernetes/unready-pod.ts';
 import { traitsOf, type Judgement, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
@@ -63,7 +62,7 @@ export function failedAgentError(
   const isOfValues = changes?.changes.some((change) => changesCniValues(change.step)) === true;
   const options = { hint: wait.hint };
 
-  if (isOfValues && wait.what.includes(RUNS_NOWHERE))
+  if (isOfValues && wait.runsNowhere === true)
     return new BrokenError(`the agent of the CNI has left every node: ${wait.what}`, options);
   if (!keepsCrashing) return undefined;
 

@@ -8,6 +8,8 @@ export interface Wait {
   readonly note?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
+  /** The step waits for a DaemonSet that selects no node. */
+  readonly runsNowhere?: true;
   /** The other nodes that are down, if the step waits for one of them to return. */
   readonly nodes?: readonly string[];
   /** Present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */

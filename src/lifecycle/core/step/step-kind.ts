@@ -33,6 +33,8 @@ export type Judgement =
       readonly patienceMs?: number;
       /** The node itself reports a fault, so a timeout counts as a failure and not as a missed deadline. */
       readonly isFault?: true;
+      /** The step waits for a DaemonSet that selects no node. */
+      readonly runsNowhere?: true;
       /** The observation shows that the step's call has not taken effect. Only then is the call made, or made again. */
       readonly isDue?: true;
     }
