@@ -1,8 +1,11 @@
 /** Restarts the pods that may use the Kubernetes API, as `kubectl rollout restart` does: each workload follows its own update strategy. */
+import type { Fields } from '../base/record.ts';
 import { stateOf } from './addons/state.ts';
 import { catchCodes } from './errors.ts';
+import { isBeingDeleted, namespacedName } from './kinds/fields.ts';
+import { listKind } from './kinds/kind.ts';
+import { PODS } from './kinds/pods.ts';
 import { DAEMON_SETS, DEPLOYMENTS, rollsOut, STATEFUL_SETS, type WorkloadObject } from './kinds/workloads.ts';
-import { map, objects as objectsIn } from './objects.ts';
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
 
@@ -50,23 +53,23 @@ export async function podsNotRestarted(
   mark: string,
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
-  const pods = await objects.list({ apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Running' }, options);
+  const pods = await listKind(objects, PODS, options, { fieldSelector: 'status.phase=Running' });
+
   return pods
-    .filter(
-      ({ metadata }) =>
-        metadata.annotations?.[RECORDS.restartedFor.name] !== mark && metadata['deletionTimestamp'] === undefined,
-    )
-    .filter((pod) => objectsIn(map(pod, 'spec')['volumes']).some(holdsToken))
-    .map(({ metadata }) => `${metadata.namespace ?? 'default'}/${metadata.name}`);
+    .filter((pod) => pod.metadata.annotations[RECORDS.restartedFor.name] !== mark && !isBeingDeleted(pod))
+    .filter(({ spec }) => spec.volumes.some(({ projected }) => projected?.sources.some(isToken)))
+    .map(namespacedName);
 }
 
-function holdsToken(volume: Readonly<Record<string, unknown>>): boolean {
-  return objectsIn(map(volume, 'projected')['sources']).some((source) => 'serviceAccountToken' in source);
+function isToken(source: Fields): boolean {
+  return source['serviceAccountToken'] !== undefined;
 }
 
 function isRestartable(workload: WorkloadObject): boolean {
   const pod = workload.spec.template.spec;
-  const hasToken = pod?.automountServiceAccountToken !== false || objectsIn(pod.volumes).some(holdsToken);
+  const hasToken =
+    pod?.automountServiceAccountToken !== false ||
+    (pod.volumes ?? []).some(({ projected }) => projected?.sources?.some(isToken));
 
   return hasToken && rollsOut(workload);
 }

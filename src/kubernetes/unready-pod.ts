@@ -1,10 +1,10 @@
 /** Finds the pod that tells best why a workload is not ready. */
 import { selects } from './label-selector.ts';
-import { map } from './objects.ts';
 import type { KubernetesCallOptions, NamespacedName, ObjectServer } from './port.ts';
 import { PODS, isActive, type Pod } from './kinds/pods.ts';
-import { listKind } from './kinds/kind.ts';
-import { conditionOf, labelSelector } from './kinds/fields.ts';
+import { getKind, listKind } from './kinds/kind.ts';
+import { conditionOf } from './kinds/fields.ts';
+import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from './kinds/workloads.ts';
 
 export interface UnreadyPod extends NamespacedName {
   readonly node: string | undefined;
@@ -24,13 +24,13 @@ export async function unreadyPodOf(
   { kind, namespace, name }: NamespacedName & { readonly kind: string },
   options: KubernetesCallOptions,
 ): Promise<UnreadyPod | undefined> {
+  const declared = { DaemonSet: DAEMON_SETS, StatefulSet: STATEFUL_SETS }[kind] ?? DEPLOYMENTS;
   const [workload, pods] = await Promise.all([
-    server.get({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s`, namespace, name }, options),
+    getKind(server, declared, { namespace, name }, options),
     listKind(server, PODS, options, { namespace }),
   ]);
-  const selector = labelSelector().parse(map(workload ?? {}, 'spec')['selector']);
 
-  return selector && worstPod(pods.filter((pod) => selects(selector, pod)));
+  return workload && worstPod(pods.filter((pod) => selects(workload.spec.selector, pod)));
 }
 
 /** Prefers a pod that restarts, then one with a message, to one that is only starting. */
@@ -69,6 +69,3 @@ function unreadyPod(pod: Pod): UnreadyPod | undefined {
     hasCrashed: terminated !== undefined || cause?.reason === 'CrashLoopBackOff' || undefined,
   };
 }
-
-/** Why a DaemonSet is not ready although none of its pods is unready. */
-export const RUNS_NOWHERE = 'no node can run its pods';

@@ -1,8 +1,12 @@
 /** Finds workloads whose pods started before their config last changed. Most charts restart nothing when only a ConfigMap changes. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
+import { CONFIG_MAPS } from '../kinds/config.ts';
+import { isBeingDeleted } from '../kinds/fields.ts';
+import { listKind } from '../kinds/kind.ts';
+import { PODS, type Pod } from '../kinds/pods.ts';
 import { parseWorkload, rollsOut } from '../kinds/workloads.ts';
 import { selectorText } from '../label-selector.ts';
-import { map, objects, text } from '../objects.ts';
+import { map, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { stateOf } from './state.ts';
@@ -92,39 +96,35 @@ export async function hasOlderPods(
 ): Promise<boolean> {
   const writes = configs
     .filter(({ kind }) => kind === 'ConfigMap')
-    .flatMap(({ metadata }) => objects(metadata['managedFields']))
-    .filter((entry) => /^(?:ichor|helm)$/.test(text(entry, 'manager') ?? '') && 'f:data' in map(entry, 'fieldsV1'));
-  const changedAt = Math.max(...writes.map((entry) => timeAt(entry, 'time')));
-  if (changedAt <= timeAt(workload.metadata, 'creationTimestamp') || stateOf(workload).kind !== 'current') return false;
+    .flatMap((config) => CONFIG_MAPS.parse(config).metadata.managedFields)
+    .filter(({ manager, fieldsV1 }) => ['ichor', 'helm'].includes(manager) && fieldsV1['f:data'] !== undefined);
+  const changedAt = Math.max(...writes.map(({ time }) => time));
+  const { metadata, spec } = parseWorkload(workload);
+  if (changedAt <= metadata.creationTimestamp || stateOf(workload).kind !== 'current') return false;
 
-  const { name, namespace = 'default' } = workload.metadata;
-  const labelSelector = selectorText(parseWorkload(workload).spec.selector.matchLabels);
-  const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, options);
+  const { name, namespace = 'default' } = metadata;
+  const labelSelector = selectorText(spec.selector.matchLabels);
+  const pods = await listKind(server, PODS, options, { namespace, labelSelector });
 
   return pods.some((pod) => controllerName(pod) === name && podStartTime(pod) < changedAt);
 }
 
 /** The name of the pod's workload. For a Deployment, strips the template hash from the ReplicaSet's name. */
-function controllerName({ metadata }: LiveObject): string | undefined {
-  const [owner = {}] = objects(metadata['ownerReferences']);
-  return owner['kind'] === 'ReplicaSet' ? text(owner, 'name')?.replace(/-[^-]+$/, '') : text(owner, 'name');
+function controllerName({ metadata }: Pod): string | undefined {
+  const [owner] = metadata.ownerReferences;
+  return owner?.kind === 'ReplicaSet' ? owner.name.replace(/-[^-]+$/, '') : owner?.name;
 }
 
-/** When the pod's containers started, which after a reboot is later than the pod's creation. Infinity if the pod is not running. */
-function podStartTime(pod: LiveObject): number {
-  const status = map(pod, 'status');
-  if (status['phase'] !== 'Running' || pod.metadata['deletionTimestamp'] !== undefined) return Infinity;
+/** When the pod's containers started, which after a reboot is later than the pod's creation. Infinity if it is not running, or gives no time. */
+function podStartTime(pod: Pod): number {
+  const { metadata, status } = pod;
+  if (status.phase !== 'Running' || isBeingDeleted(pod)) return Infinity;
 
-  const starts = [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])]
-    .flatMap((container) => objects(Object.values(map(container, 'state'))))
-    .map((state) => timeAt(state, 'startedAt'))
-    .filter(Number.isFinite);
+  const starts = [...status.initContainerStatuses, ...status.containerStatuses]
+    .map(({ state }) => (state.running ?? state.terminated)?.startedAt ?? 0)
+    .filter((at) => at > 0);
 
-  return Math.max(timeAt(pod.metadata, 'creationTimestamp'), starts.length === 0 ? 0 : Math.min(...starts));
-}
-
-function timeAt(fields: Fields, key: string): number {
-  return Date.parse(text(fields, key) ?? '');
+  return Math.max(metadata.creationTimestamp, starts.length === 0 ? 0 : Math.min(...starts)) || Infinity;
 }
 
 /** The template as the API server has it, since a stored digest depends on the order of its keys. */

@@ -82,6 +82,7 @@ export function metadata() {
       fieldsV1: fields({
         'f:metadata': fields({ 'f:labels': anyFields, 'f:annotations': anyFields }),
         'f:spec': anyFields,
+        'f:data': anyFields,
       }),
     }),
   });

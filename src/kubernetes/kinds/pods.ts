@@ -26,6 +26,7 @@ export function nodeSelectorTerms() {
 
 function podSpec() {
   const containers = list({
+    image: text,
     command: texts,
     args: texts,
     restartPolicy: text,
@@ -58,13 +59,18 @@ function podSpec() {
       hostPath: optionalFields({ path: text }),
       emptyDir: optionalFields({ medium: text }),
       ephemeral: anyFields,
+      projected: optionalFields({ sources: list({ serviceAccountToken: anyFields }) }),
     }),
   });
 }
 
 function podStatus() {
-  const stop = optionalFields({ reason: optionalText, message: optionalText, exitCode: optionalCount });
-  const state = fields({ waiting: stop, terminated: stop, running: optionalFields({ startedAt: time }) });
+  const stop = { reason: optionalText, message: optionalText, exitCode: optionalCount };
+  const state = fields({
+    waiting: optionalFields(stop),
+    terminated: optionalFields({ ...stop, startedAt: time }),
+    running: optionalFields({ startedAt: time }),
+  });
   const containerStatuses = list({ name: optionalText, ready: flag, restartCount: count, state, lastState: state });
 
   return fields({
@@ -79,6 +85,7 @@ function podStatus() {
   });
 }
 
+/** Declares no `env`, whose values may be secret. */
 export const PODS = defineKind('v1', 'pods', () => ({ metadata: metadata(), spec: podSpec(), status: podStatus() }));
 
 export type Pod = ObjectOf<typeof PODS>;

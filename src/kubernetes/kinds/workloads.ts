@@ -9,21 +9,26 @@ import {
   list,
   metadata,
   optionalCount,
-  optionalText,
+  requirements,
   text,
   textMap,
+  time,
   withDefault,
   labelSelector,
 } from './fields.ts';
 import { defineKind, type ListOnce, type ObjectOf } from './kind.ts';
 
-/** The template keeps all its fields and gets no defaults, since a dry run sends it back to the API server. */
+/** The template keeps all its fields and gets no defaults, since dry runs and pods are made from it. */
 function podTemplate() {
   const words = z.record(z.string(), z.string());
   const container = z.looseObject({
     name: z.string().optional(),
     image: z.string().optional(),
     env: z.array(z.looseObject({ name: z.string(), value: z.string().nullish() })).nullish(),
+  });
+  const volume = z.looseObject({
+    persistentVolumeClaim: z.looseObject({ claimName: z.string().nullish() }).nullish(),
+    projected: z.looseObject({ sources: z.array(z.looseObject({})).nullish() }).nullish(),
   });
 
   return fields({
@@ -36,7 +41,8 @@ function podTemplate() {
         hostNetwork: z.boolean().nullish(),
         imagePullSecrets: z.array(z.looseObject({ name: z.string().optional() })).nullish(),
         containers: z.array(container).nullish(),
-        volumes: z.array(z.unknown()).nullish(),
+        nodeSelector: z.looseObject({}).nullish(),
+        volumes: z.array(volume).nullish(),
       }),
       undefined,
     ),
@@ -52,7 +58,7 @@ function workload() {
       paused: flag,
       updateStrategy: fields({ type: text }),
       persistentVolumeClaimRetentionPolicy: fields({ whenScaled: text }),
-      selector: fields({ matchLabels: textMap }),
+      selector: fields({ matchLabels: textMap, matchExpressions: requirements() }),
       template: podTemplate(),
       volumeClaimTemplates: list({ metadata: fields({ name: text }) }),
     }),
@@ -82,15 +88,13 @@ export const STATEFUL_SETS = defineKind('apps/v1', 'statefulSets', workload);
 export const REPLICA_SETS = defineKind('apps/v1', 'replicaSets', workload);
 export const JOBS = defineKind('batch/v1', 'jobs', workload);
 
-export const CRON_JOBS = defineKind('batch/v1', 'cronJobs', () => {
-  const pod = fields({ volumes: list({ persistentVolumeClaim: fields({ claimName: optionalText }) }) });
+export const CRON_JOBS = defineKind('batch/v1', 'cronJobs', () => ({
+  metadata: metadata(),
+  spec: fields({ suspend: flag, jobTemplate: fields({ spec: fields({ template: podTemplate() }) }) }),
+  status: fields({ lastScheduleTime: time }),
+}));
 
-  return {
-    metadata: metadata(),
-    spec: fields({ suspend: flag, jobTemplate: fields({ spec: fields({ template: fields({ spec: pod }) }) }) }),
-  };
-});
-
+export type CronJob = ObjectOf<typeof CRON_JOBS>;
 export type WorkloadObject = ObjectOf<typeof DEPLOYMENTS>;
 
 /** Parses a Deployment, a DaemonSet or a StatefulSet, which share one schema. */
@@ -103,14 +107,29 @@ export async function allWorkloads(listOnce: ListOnce): Promise<readonly Workloa
   return (await Promise.all([listOnce(DEPLOYMENTS), listOnce(DAEMON_SETS), listOnce(STATEFUL_SETS)])).flat();
 }
 
-type Container = NonNullable<NonNullable<WorkloadObject['spec']['template']['spec']>['containers']>[number];
+export type PodTemplate = WorkloadObject['spec']['template'];
+export type TemplateSpec = NonNullable<PodTemplate['spec']>;
+type Container = NonNullable<TemplateSpec['containers']>[number];
 
-export function containersOf({ spec }: WorkloadObject): readonly Container[] {
-  return spec.template.spec?.containers ?? [];
+export function templateOf({ spec }: WorkloadObject | CronJob): PodTemplate {
+  return 'jobTemplate' in spec ? spec.jobTemplate.spec.template : spec.template;
+}
+
+/** The names of the PVCs among the template's volumes. */
+export function claimNamesIn({ spec }: PodTemplate): readonly string[] {
+  return spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? [];
+}
+
+export function containersOf(object: WorkloadObject | CronJob): readonly Container[] {
+  return templateOf(object).spec?.containers ?? [];
+}
+
+export interface WithVariables {
+  readonly env?: readonly { readonly name: string; readonly value?: string | null }[] | null;
 }
 
 /** Undefined if the container lacks the environment variable, or takes its value from another object. */
-export function variableOf({ env }: Container, name: string): string | undefined {
+export function variableOf({ env }: WithVariables, name: string): string | undefined {
   return env?.findLast((variable) => variable.name === name)?.value ?? undefined;
 }
 

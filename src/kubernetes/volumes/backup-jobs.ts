@@ -1,7 +1,7 @@
 /** Reads the CronJobs of the feature `volume-backup`. */
-import type { Fields } from '../../base/record.ts';
-import { map, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
+import { fields, list, metadata, optionalText, text } from '../kinds/fields.ts';
+import { defineKind } from '../kinds/kind.ts';
+import { variableOf, type WithVariables } from '../kinds/workloads.ts';
 
 export interface RepositoryPlace {
   /** BUCKET/PREFIX, as restic gets it. */
@@ -10,14 +10,12 @@ export interface RepositoryPlace {
   readonly endpoint?: string;
 }
 
-/** Keeps all fields, since the pods of tasks are made from it. */
-export function cronJobPodSpec(job: LiveObject): Fields {
-  return map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
-}
+/** The jobs' pods, with the variables that say where each has sent its backup. No observation or report may keep them. */
+export const BACKUP_PODS = defineKind('v1', 'pods', () => ({
+  metadata: metadata(),
+  spec: fields({ containers: list({ env: list({ name: text, value: optionalText }) }) }),
+}));
 
-export function repositoryOf(podSpec: Fields): RepositoryPlace {
-  const variables = objects(objects(podSpec['containers'])[0]?.['env']);
-  const valueOf = (name: string) => text(variables.find((variable) => variable['name'] === name) ?? {}, 'value');
-
-  return { path: valueOf('S3_PATH') ?? '', endpoint: valueOf('S3_ENDPOINT') };
+export function repositoryOf([container = {}]: readonly WithVariables[]): RepositoryPlace {
+  return { path: variableOf(container, 'S3_PATH') ?? '', endpoint: variableOf(container, 'S3_ENDPOINT') };
 }

@@ -3,20 +3,21 @@
  * runs its code nor mounts the volume.
  */
 import { createHash } from 'node:crypto';
-import type { Fields } from '../../base/record.ts';
 import { listKind } from '../kinds/kind.ts';
 import { CLAIMS } from '../kinds/storage.ts';
-import { map, objects, text } from '../objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
+import {
+  claimNamesIn,
+  CRON_JOBS,
+  DEPLOYMENTS,
+  STATEFUL_SETS,
+  templateOf,
+  type CronJob,
+  type WorkloadObject,
+} from '../kinds/workloads.ts';
+import type { KubernetesCallOptions, ObjectAddress, ObjectServer } from '../port.ts';
 import { claimAddress } from './local-path-claims.ts';
 
 const PREFIX = 'ichor-place-';
-
-const WORKLOADS = [
-  { apiVersion: 'apps/v1', plural: 'deployments' },
-  { apiVersion: 'apps/v1', plural: 'statefulsets' },
-  { apiVersion: 'batch/v1', plural: 'cronjobs' },
-] as const;
 
 const CONSTRAINTS = [
   'nodeSelector',
@@ -48,10 +49,14 @@ export async function createPlacementPod(
   options: KubernetesCallOptions,
 ): Promise<void> {
   const { namespace = '', name: own = '' } = claimAddress(claim);
-  const lists = await Promise.all(WORKLOADS.map((kind) => server.list({ ...kind, namespace }, options)));
+  const lists = await Promise.all([
+    listKind(server, DEPLOYMENTS, options, { namespace }),
+    listKind(server, STATEFUL_SETS, options, { namespace }),
+    listKind(server, CRON_JOBS, options, { namespace }),
+  ]);
   const workload = lists.flat().find((one) => claimsBeside(one, own).includes(own));
-  const template = workload === undefined ? {} : templateOf(workload);
-  const wanted = map(template, 'spec');
+  const template = workload && templateOf(workload);
+  const wanted = template?.spec ?? {};
 
   // Another PVC of the same pod may tie it to a node. One that does not exist would keep it from every node.
   const present = await listKind(server, CLAIMS, options, { namespace });
@@ -59,7 +64,7 @@ export async function createPlacementPod(
     present.some(({ metadata }) => metadata.name === name),
   );
 
-  const [first = {}, ...others] = objects(wanted['containers']);
+  const [first = {}, ...others] = wanted.containers ?? [];
   const spec = {
     ...Object.fromEntries(Object.entries(wanted).filter(([key]) => CONSTRAINTS.includes(key))),
     restartPolicy: 'Never',
@@ -71,15 +76,14 @@ export async function createPlacementPod(
       name: `wait-${index}`,
       image,
       command: ['sleep', '600'],
-      resources: map(container, 'resources'),
+      resources: container['resources'] ?? {},
       securityContext: UNPRIVILEGED,
     })),
     volumes: claims.map((claimName, index) => ({ name: `claim-${index}`, persistentVolumeClaim: { claimName } })),
   };
 
   const address = podAddress(claim);
-  const labels = Object.entries(map(map(template, 'metadata'), 'labels')).map(([key, value]) => [key, String(value)]);
-  const metadata = { name: address.name, namespace, labels: Object.fromEntries(labels) };
+  const metadata = { name: address.name, namespace, labels: template?.metadata?.labels ?? {} };
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
   await server.apply(address, pod, { manager: 'ichor', force: true }, options);
 }
@@ -101,21 +105,11 @@ function podAddress(claim: string): ObjectAddress {
   return { ...claimAddress(claim), plural: 'pods', name };
 }
 
-function templateOf(workload: LiveObject): Fields {
-  const spec = map(workload, 'spec');
-
-  return map('jobTemplate' in spec ? map(map(spec, 'jobTemplate'), 'spec') : spec, 'template');
-}
-
 /** The PVCs of the workload's pod. Of a StatefulSet, it is the replica whose number ends `claim`. */
-function claimsBeside(workload: LiveObject, claim: string): readonly string[] {
+function claimsBeside(workload: WorkloadObject | CronJob, claim: string): readonly string[] {
   const [ordinal] = /\d+$/.exec(claim) ?? ['0'];
-  const named = objects(map(templateOf(workload), 'spec')['volumes']).flatMap(
-    (volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? [],
-  );
-  const numbered = objects(map(workload, 'spec')['volumeClaimTemplates']).map(
-    (one) => `${text(map(one, 'metadata'), 'name')}-${workload.metadata.name}-${ordinal}`,
-  );
+  const templates = 'volumeClaimTemplates' in workload.spec ? workload.spec.volumeClaimTemplates : [];
+  const numbered = templates.map(({ metadata }) => `${metadata.name}-${workload.metadata.name}-${ordinal}`);
 
-  return [...new Set([...named, ...numbered])];
+  return [...new Set([...claimNamesIn(templateOf(workload)), ...numbered])];
 }

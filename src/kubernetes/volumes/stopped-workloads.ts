@@ -11,7 +11,7 @@ import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } f
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
 import { claimAddress, listClaimUsers } from './local-path-claims.ts';
 import { isPlacementPod } from './placement-pods.ts';
-import { CRON_JOBS, parseWorkload, podCounts } from '../kinds/workloads.ts';
+import { claimNamesIn, CRON_JOBS, parseWorkload, podCounts, templateOf } from '../kinds/workloads.ts';
 
 /** The field of `spec` that stops each kind, and its value then. */
 const STOPPABLE = {
@@ -90,9 +90,10 @@ async function listCronJobsUsing(
   claims: readonly string[],
   options: KubernetesCallOptions,
 ): Promise<readonly ClaimUse[]> {
-  return (await listKind(server, CRON_JOBS, options)).flatMap(({ metadata: { namespace, name }, spec }) => {
-    const mounted = spec.jobTemplate.spec.template.spec.volumes
-      .map(({ persistentVolumeClaim: { claimName = '' } }) => `${namespace}/${claimName}`)
+  return (await listKind(server, CRON_JOBS, options)).flatMap((job) => {
+    const { namespace, name } = job.metadata;
+    const mounted = claimNamesIn(templateOf(job))
+      .map((claimName) => `${namespace}/${claimName}`)
       .filter((claim) => claims.includes(claim));
 
     return mounted.length > 0 ? { title: `CronJob ${namespace}/${name}`, claims: mounted } : [];

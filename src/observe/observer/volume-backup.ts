@@ -5,9 +5,10 @@ import {
   VOLUME_BACKUP_PLACES,
   volumeRepositoryOf,
 } from '../../catalog/features/volume-backup.ts';
-import { map, text } from '../../kubernetes/objects.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
-import { cronJobPodSpec, repositoryOf, type RepositoryPlace } from '../../kubernetes/volumes/backup-jobs.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { containersOf, CRON_JOBS, templateOf, type CronJob } from '../../kubernetes/kinds/workloads.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
+import { BACKUP_PODS, repositoryOf, type RepositoryPlace } from '../../kubernetes/volumes/backup-jobs.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readStoppedWork } from '../../kubernetes/volumes/stopped-workloads.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -48,35 +49,33 @@ async function readNewRepository(
   if (!hasVolumeBackup(cluster) || to === undefined) return undefined;
 
   const { namespace, jobLabel } = VOLUME_BACKUP_PLACES;
-  const listed = await server.list({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace }, { signal });
-  const jobs = listed.filter(({ metadata }) => metadata.labels?.[jobLabel] === metadata.name);
+  const listed = await listKind(server, CRON_JOBS, { signal }, { namespace });
+  const jobs = listed.filter(({ metadata }) => metadata.labels[jobLabel] === metadata.name);
   const wanted = resticPathOf(volumeRepositoryOf(cluster.name, to));
   const isFormer = ({ path, endpoint }: RepositoryPlace): boolean =>
     path !== wanted || endpoint?.replace(/\/$/, '') !== s3?.endpoint?.replace(/\/$/, '');
 
-  const former = jobs.map((job) => repositoryOf(cronJobPodSpec(job))).find(isFormer);
+  const former = jobs.map((job) => repositoryOf(containersOf(job))).find(isFormer);
   const claims = await listLocalPathClaims(server, { signal });
   if (jobs.length === 0 || former !== undefined) return { former, claims };
 
   // A run may have been killed between the install of the jobs and their first backup.
-  const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace }, { signal });
+  const pods = await listKind(server, BACKUP_PODS, { signal }, { namespace });
   const unsaved = jobs.flatMap((job) => {
-    const own = claims.filter(
-      ({ host }) => host === map(cronJobPodSpec(job), 'nodeSelector')['kubernetes.io/hostname'],
-    );
-    const runs = pods.filter(({ metadata }) => metadata.labels?.[jobLabel] === job.metadata.name);
+    const own = claims.filter(({ host }) => host === templateOf(job).spec?.nodeSelector?.['kubernetes.io/hostname']);
+    const runs = pods.filter(({ metadata }) => metadata.labels[jobLabel] === job.metadata.name);
     if (runs.length === 0) return claimsBeforeFirstRun(job, own);
 
-    return runs.every((pod) => isFormer(repositoryOf(map(pod, 'spec')))) ? own : [];
+    return runs.every((pod) => isFormer(repositoryOf(pod.spec.containers))) ? own : [];
   });
 
   return unsaved.length === 0 ? undefined : { claims: unsaved, isInstalled: true };
 }
 
 /** A PVC that is younger than the job waits for the night, as every new PVC does. */
-function claimsBeforeFirstRun(job: LiveObject, claims: readonly LocalPathClaim[]): readonly LocalPathClaim[] {
-  if (text(map(job, 'status'), 'lastScheduleTime') !== undefined) return [];
-
-  const installedAt = Date.parse(text(job.metadata, 'creationTimestamp') ?? '');
-  return claims.filter(({ createdAt }) => createdAt < installedAt);
+function claimsBeforeFirstRun(
+  { metadata, status }: CronJob,
+  claims: readonly LocalPathClaim[],
+): readonly LocalPathClaim[] {
+  return status.lastScheduleTime > 0 ? [] : claims.filter(({ createdAt }) => createdAt < metadata.creationTimestamp);
 }

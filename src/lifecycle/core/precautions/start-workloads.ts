@@ -9,7 +9,7 @@ import type { Draft } from '../step/draft.ts';
 import type { StepContext } from '../step/step-context.ts';
 import { defineStep, done, due, pending } from '../step/step-kind.ts';
 import type { ClusterStep, Texts } from '../step/step.ts';
-import { readJobTemplate, runVolumeTask, serverOf } from '../step/volume-task.ts';
+import { readBackupJob, runVolumeTask, serverOf } from '../step/volume-task.ts';
 
 /** `nodes`, and the nodes of `claims`, may still have a task or fetched files of the restore. */
 type StartStep = ClusterStep<{ workloads: Texts; nodes?: Texts; claims?: Texts }>;
@@ -55,7 +55,7 @@ export const startStopped = defineStep<StartStep>({
 
 /** No pod may start while a swap still runs, or while its folder is missing. */
 async function tidyUp(node: string, context: StepContext): Promise<void> {
-  if ((await readJobTemplate(serverOf(context), node, context.signal)) === undefined) return;
+  if ((await readBackupJob(serverOf(context), node, context.signal)) === undefined) return;
 
   const why = await runVolumeTask({ node, task: 'tidy' }, context);
   if (why === undefined) return;

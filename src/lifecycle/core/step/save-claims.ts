@@ -14,7 +14,7 @@ import { confirmText, type ConsentToken } from '../consent/consent.ts';
 import { openNode } from './change-node.ts';
 import type { StepContext } from './step-context.ts';
 import type { Step, Texts } from './step.ts';
-import { readJobTemplate, runVolumeTask, serverOf } from './volume-task.ts';
+import { readBackupJob, runVolumeTask, serverOf } from './volume-task.ts';
 
 const POLL_MS = 1_000;
 /** This says how long a pod may outlast its grace period. */
@@ -68,7 +68,7 @@ export function skipSaveToken(node: string): ConsentToken {
 export async function requireSavable(node: string, context: StepContext): Promise<void> {
   await listBackups(node, context);
 
-  if ((await readJobTemplate(serverOf(context), node, context.signal)) === undefined)
+  if ((await readBackupJob(serverOf(context), node, context.signal)) === undefined)
     throw unsavedError(node, 'volume-backup is not installed there yet, which `ichor apply` does');
 }
 

@@ -9,10 +9,9 @@ import { placedPod } from '../../../kubernetes/drain/pods.ts';
 import { decodedData, SECRETS } from '../../../kubernetes/kinds/config.ts';
 import { getKind } from '../../../kubernetes/kinds/kind.ts';
 import { PODS, type Pod } from '../../../kubernetes/kinds/pods.ts';
-import { objects } from '../../../kubernetes/objects.ts';
+import { containersOf, CRON_JOBS, templateOf, type CronJob } from '../../../kubernetes/kinds/workloads.ts';
 import { podStateOf } from '../../../kubernetes/pod-state.ts';
-import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
-import { cronJobPodSpec } from '../../../kubernetes/volumes/backup-jobs.ts';
+import type { ObjectServer } from '../../../kubernetes/port.ts';
 import type { StepContext } from './step-context.ts';
 
 const { namespace } = VOLUME_BACKUP_PLACES;
@@ -40,13 +39,13 @@ export async function runVolumeTask<Task extends keyof VolumeTasks>(
 ): Promise<string | undefined> {
   const { signal } = tools;
   const name = `ichor-${backupJobName(node)}`;
-  const template = await readJobTemplate(serverOf(tools), node, signal);
-  if (template === undefined) return notInstalledText(node);
+  const job = await readBackupJob(serverOf(tools), node, signal);
+  if (job === undefined) return notInstalledText(node);
 
   const stuck = await endPod(name, tools);
   if (stuck !== undefined) return stuck;
 
-  const spec = taskPodSpec(template, volumeTaskCommand(task, items));
+  const spec = taskPodSpec(job, volumeTaskCommand(task, items));
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, spec };
   await serverOf(tools).apply({ ...TASK_PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
 
@@ -67,7 +66,7 @@ export async function runBackupJob(
 ): Promise<string | undefined> {
   const { signal } = tools;
   const name = `${backupJobName(node)}-now`;
-  const job = await readCronJob(serverOf(tools), node, signal);
+  const job = await readBackupJob(serverOf(tools), node, signal);
   if (job === undefined) return notInstalledText(node);
 
   const stuck = await endPod(name, tools);
@@ -81,7 +80,7 @@ export async function runBackupJob(
     ownerReferences: [{ apiVersion: 'batch/v1', kind: 'CronJob', name: jobName, uid, controller: true }],
   };
   const variables = { ...WAITS[isAwaited ? 'attended' : 'unattended'], RETENTION: '' };
-  const spec = taskPodSpec(cronJobPodSpec(job), volumeTaskCommand('nightly'), variables);
+  const spec = taskPodSpec(job, volumeTaskCommand('nightly'), variables);
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
   await serverOf(tools).apply({ ...TASK_PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
 
@@ -116,27 +115,17 @@ async function endPod(name: string, tools: TaskTools): Promise<string | undefine
   );
 }
 
-/** Reads the pod that the node's CronJob runs. The result is undefined if the feature is not installed there. */
-export async function readJobTemplate(
-  server: ObjectServer,
-  node: string,
-  signal: AbortSignal,
-): Promise<Fields | undefined> {
-  const job = await readCronJob(server, node, signal);
-
-  return job && cronJobPodSpec(job);
+/** Reads the node's CronJob. The result is undefined if the feature is not installed there. */
+export function readBackupJob(server: ObjectServer, node: string, signal: AbortSignal): Promise<CronJob | undefined> {
+  return getKind(server, CRON_JOBS, { namespace, name: backupJobName(node) }, { signal });
 }
 
-function readCronJob(server: ObjectServer, node: string, signal: AbortSignal): Promise<LiveObject | undefined> {
-  return server.get({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace, name: backupJobName(node) }, { signal });
-}
-
-function taskPodSpec(template: Fields, command: readonly string[], variables: Fields = WAITS.attended): Fields {
-  const [container = {}] = objects(template['containers']);
+function taskPodSpec(job: CronJob, command: readonly string[], variables: Fields = WAITS.attended): Fields {
+  const [container = {}] = containersOf(job);
   const own = Object.entries(variables).map(([name, value]) => ({ name, value }));
-  const kept = objects(container['env']).filter((variable) => !own.some(({ name }) => name === variable['name']));
+  const kept = container.env?.filter(({ name }) => !Object.hasOwn(variables, name)) ?? [];
 
-  return { ...template, containers: [{ ...container, command, env: [...kept, ...own] }] };
+  return { ...templateOf(job).spec, containers: [{ ...container, command, env: [...kept, ...own] }] };
 }
 
 /** `result` ends the wait. `stall` ends it only if it lasts. */

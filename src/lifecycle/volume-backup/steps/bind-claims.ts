@@ -3,7 +3,8 @@ import { IchorError, messageOf } from '../../../base/errors.ts';
 import { monotonic, sleep, timeoutSignal } from '../../../base/system.ts';
 import { getKind } from '../../../kubernetes/kinds/kind.ts';
 import { VOLUMES } from '../../../kubernetes/kinds/storage.ts';
-import { map, objects, text } from '../../../kubernetes/objects.ts';
+import { containersOf } from '../../../kubernetes/kinds/workloads.ts';
+import { map } from '../../../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../../../kubernetes/port.ts';
 import { claimAddress, listClaimUsers } from '../../../kubernetes/volumes/local-path-claims.ts';
 import { createPlacementPod, removePlacementPods } from '../../../kubernetes/volumes/placement-pods.ts';
@@ -11,7 +12,7 @@ import { readClaimPlaces } from '../../core/step/claim-places.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
-import { readJobTemplate, serverOf } from '../../core/step/volume-task.ts';
+import { readBackupJob, serverOf } from '../../core/step/volume-task.ts';
 import { ACTS_ONCE } from './restore-steps.ts';
 import { noteDeletedClaim, recreateClaims } from '../../../kubernetes/volumes/stopped-workloads.ts';
 
@@ -128,8 +129,8 @@ async function requestNodes(claims: Texts, context: StepContext): Promise<void> 
 
 async function readJobImage(context: StepContext): Promise<string> {
   for (const { name } of context.cluster.nodes) {
-    const template = await readJobTemplate(serverOf(context), name, context.signal);
-    const image = text(objects(template?.['containers'])[0] ?? {}, 'image');
+    const job = await readBackupJob(serverOf(context), name, context.signal);
+    const image = job && containersOf(job)[0]?.image;
     if (image !== undefined) return image;
   }
 
