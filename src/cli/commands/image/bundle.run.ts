@@ -19,7 +19,7 @@ import { createFactoryClient } from '../../../images/factory/client.ts';
 import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
 import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { PUBLIC_FACTORY } from '../../../images/urls.ts';
-import { map, objects as list, text } from '../../../kubernetes/objects.ts';
+import { containersOf, CRON_JOBS, parseWorkload } from '../../../kubernetes/kinds/workloads.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { createYesNoPrompt } from '../../cluster/approval.ts';
@@ -136,15 +136,20 @@ function assetsOf(nodes: readonly NodeSpec[]): readonly BundledAssetName[] {
 }
 
 /** Images of add-on test pods and of workloads that Ichor defines. Images in charts and manifests are not included. */
-function addonImages(cluster: Cluster): readonly string[] {
+export function addonImages(cluster: Cluster): readonly string[] {
   const recipes = recipesOf(cluster);
-  const own = recipes.flatMap(({ objects }) =>
-    objects.flatMap((object) => list(map(map(map(object, 'spec'), 'template'), 'spec')['containers'])),
-  );
+  const own = recipes
+    .flatMap(({ objects }) => objects)
+    .flatMap((object) => {
+      if (object.kind === 'CronJob') return containersOf(CRON_JOBS.parse(object));
+      return ['DaemonSet', 'Deployment', 'StatefulSet', 'Job'].includes(object.kind)
+        ? containersOf(parseWorkload(object))
+        : [];
+    });
 
   return [
     ...(recipes.some(({ proof }) => proof !== undefined) ? [podImages(cluster).test] : []),
-    ...own.flatMap((container) => text(container, 'image') ?? []),
+    ...own.flatMap(({ image }) => image ?? []),
   ];
 }
 
