@@ -21,6 +21,7 @@ import { benchPatches } from './patches.ts';
 import { benchTalosEdits } from './talos-edits.ts';
 import { benchLiveEdit } from './live-edit.ts';
 import { benchWatchCost } from './watch-cost.ts';
+import { benchDaily } from './daily.ts';
 import { benchGrowth } from './growth.ts';
 import { benchVolumeStatus } from './volume-status.ts';
 
@@ -32,6 +33,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   patches: benchPatches,
   'bring-up': benchBringUp,
   running: benchRunning,
+  daily: benchDaily,
   'live-edit': benchLiveEdit,
   growth: benchGrowth,
   repository: benchRepository,
