@@ -1,7 +1,7 @@
 /** The kube-apiserver of a simulated control plane: version, health, and reads and writes of objects. Both transports use it. */
 import { definitionStatus, isCacheCold, servedKinds } from './custom-kinds.ts';
 import { fillCalicoDefaults } from './calico.ts';
-import { certificateOrganizations } from './client-certificate.ts';
+import { certificateUser } from './client-certificate.ts';
 import { hasQuorum, acceptsWrites } from './etcd.ts';
 import { restartKubeVip } from './kube-vip.ts';
 import { restartKubeProxy } from './kube-proxy.ts';
@@ -24,7 +24,8 @@ import { podObjects, systemWorkloads, orphanedPods } from './system-pods.ts';
 import { runVolumePod } from './volume-backups.ts';
 import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
-import { isAuthenticated } from './other-users.ts';
+import { otherUserOf } from './other-users.ts';
+import { isAuthorized } from './rbac.ts';
 import { exceedsDataLimit, readsUndecryptableSecret } from './secret-objects.ts';
 import { apiServices, endpointSlices } from './services.ts';
 import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
@@ -59,14 +60,16 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   const health = answerHealth(url, hasQuorum(cluster.etcd));
   if (health !== undefined) return health;
 
-  const organizations =
-    request.clientCertificate === undefined ? [] : certificateOrganizations(request.clientCertificate);
   if (url.pathname === '/version') return json(200, versionOf(simulation, machine));
 
-  const hasOtherCredentials = isAuthenticated(simulation.view(machine), request);
-  if (organizations.length === 0 && !hasOtherCredentials) return status(401, 'Unauthorized', 'Unauthorized');
-  if (!organizations.includes('system:masters') && !(hasOtherCredentials && /^\/apis?$/.test(url.pathname)))
+  const user =
+    request.clientCertificate === undefined
+      ? otherUserOf(simulation.view(machine), request)
+      : certificateUser(request.clientCertificate);
+  if (user === undefined) return status(401, 'Unauthorized', 'Unauthorized');
+  if (!isAuthorized(cluster.kubernetes.written, user, request.method, url.pathname))
     return status(403, 'Forbidden', `forbidden: User cannot ${request.method.toLowerCase()} path "${url.pathname}"`);
+
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');
   if (readsUndecryptableSecret(simulation.view(machine), url.pathname))

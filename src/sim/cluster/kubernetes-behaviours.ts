@@ -16,6 +16,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
       'the kubelet that siderolabs/kubelet packages: pkg/kubelet/kubelet_node_status.go (registrationCompleted); kubernetes issues 9085, 71398, 115761; reports of operators',
   },
   {
+    name: 'rbac',
+    what: 'A user outside system:masters may use discovery, and what the stored roles and bindings allow. Built-in and aggregated ClusterRoles are omitted.',
+    mark: 'assumed',
+    source: "Kubernetes' documentation of RBAC",
+  },
+  {
     name: 'helm',
     what: "Helm installs a stand-in for each chart and keeps revisions, which inherit their labels. It refuses to upgrade a pending release, or to adopt objects that lack its ownership metadata. No hook runs, but Longhorn's removal needs its confirmation flag.",
     mark: 'assumed',

@@ -4,10 +4,21 @@ import { textAt, textsAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import { isBootstrapToken } from './secret-objects.ts';
 import { tokenSigningOf } from '../../pki/key-types.ts';
+import type { ApiUser } from './rbac.ts';
 
 interface PresentedCredentials {
   readonly shownCertificate?: string;
   readonly headers?: Readonly<Record<string, unknown>>;
+}
+
+/** Undefined if the credentials are not valid. Only a service account has a name here, so no role can be bound to the others. */
+export function otherUserOf(view: MachineView, credentials: PresentedCredentials): ApiUser | undefined {
+  if (!isAuthenticated(view, credentials)) return undefined;
+
+  const [, claims, signature] = String(credentials.headers?.['authorization']).split('.');
+  const payload: unknown = signature && JSON.parse(Buffer.from(claims ?? '', 'base64url').toString());
+
+  return { name: textAt(payload, 'sub') ?? '', groups: [] };
 }
 
 /** Checks against the secrets that this API server started with. For a service account token, the signature, issuer and audience are checked. */
