@@ -70,6 +70,25 @@ export interface TalosconfigFlags {
   readonly endpoints?: readonly string[];
 }
 
+export const accessFlags = {
+  ...talosconfigFlags,
+  talosconfig: {
+    ...talosconfigFlags.talosconfig,
+    brief: 'Read the cluster with this talosconfig, without a cluster file',
+  },
+  kubeconfig: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'With --talosconfig: a read-only kubeconfig; the talosconfig then needs only os:reader',
+    optional: true,
+    placeholder: 'FILE',
+  },
+} as const;
+
+export interface AccessFlags extends TalosconfigFlags {
+  readonly kubeconfig?: string;
+}
+
 export const nodeFlag = {
   node: {
     kind: 'parsed',

@@ -34,6 +34,8 @@ export interface Evidence extends Partial<ClusterFacts> {
   readonly sources: readonly Source[];
   /** Present if there is no cluster file: the flags that give `ichor` and `talosctl` access, such as `--talosconfig FILE`. */
   readonly accessFlags?: readonly string[];
+  /** The talosconfig lacks the role os:admin, so the evidence has nothing from machine configs or files. */
+  readonly isTalosReader?: true;
   /** The run that is currently changing the cluster. */
   readonly run?: ActiveRun;
   /** Absent if not recorded, as during a run. */

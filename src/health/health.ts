@@ -1,6 +1,6 @@
 /** The conditions of a healthy cluster, in the order in which they can come true. */
 import type { Condition, ConditionStage } from './condition.ts';
-import { notChecked, type HealthCheck, type HealthInput } from './check.ts';
+import { failed, notChecked, type HealthCheck, type HealthInput, type Verdict } from './check.ts';
 import { bootFinished } from './conditions/boot-finished.ts';
 import { controlPlaneComponents } from './conditions/control-plane-components.ts';
 import { coreDns } from './conditions/coredns.ts';
@@ -29,6 +29,7 @@ import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
 import { capabilityChecks } from './conditions/capabilities.ts';
 import { controlPlaneNodes } from './every-node.ts';
+import { isNotPermitted } from '../base/not-permitted.ts';
 
 const HEALTH_CHECKS: readonly HealthCheck[] = [
   talosApi,
@@ -98,11 +99,11 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
  * (`parts`) are skipped. In a thorough check, one node's failure does not block checks of the other nodes.
  */
 function isBlocking(
-  { name, state, isLasting, nodes = [] }: Condition,
+  { name, state, message, isLasting, nodes = [] }: Condition,
   stage: ConditionStage,
   input: HealthInput,
 ): boolean {
-  if (state !== 'failed') return false;
+  if (state !== 'failed' || isNotPermitted(message)) return false;
   const isOfSome =
     name === talosApi.name || (name === etcdHealthy.name && nodes.length < controlPlaneNodes(input).length);
   if (input.isThorough === true && isOfSome && input.kubernetes.kind === 'open') return false;
@@ -120,5 +121,15 @@ export function isFinal(conditions: readonly Condition[]): boolean {
 }
 
 async function runCheck(check: HealthCheck, input: HealthInput): Promise<Condition> {
-  return { name: check.name, title: check.title, stage: check.stage, nodes: [], ...(await check.check(input)) };
+  const verdict = withRefusalAsUnread(await check.check(input), input);
+
+  return { name: check.name, title: check.title, stage: check.stage, nodes: [], ...verdict };
+}
+
+/** A request that limited credentials may not make says nothing of the cluster. If they may not list Nodes, no check gets a session. */
+function withRefusalAsUnread(verdict: Verdict, { kubernetes }: HealthInput): Verdict {
+  if (verdict.state === 'failed' && isNotPermitted(verdict.message)) return { ...verdict, isUnread: true };
+
+  const lacksSession = verdict.state === 'running' && kubernetes.kind === 'closed' && isNotPermitted(kubernetes.why);
+  return lacksSession ? { ...failed(kubernetes.why), isUnread: true } : verdict;
 }

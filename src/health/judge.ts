@@ -9,6 +9,8 @@ import { matcherOf, type Detection, type Rule } from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { isUp } from './search.ts';
 import { rulesWithoutFile } from './without-file/rules.ts';
+import { isNotPermitted, NOT_PERMITTED } from '../base/not-permitted.ts';
+import { RULES_OF_ADMIN } from './without-file/admin-rules.ts';
 
 export interface Judged {
   readonly evidence: Evidence;
@@ -73,10 +75,13 @@ function failuresOf(cause: Cause): readonly HealthResult[] {
   );
 }
 
+const WITHOUT_NODES = 'Nodes, without which Ichor reads nothing else from Kubernetes';
+
 interface Gap {
   readonly node?: string;
   readonly what?: string;
   readonly why: string;
+  readonly hasRun?: boolean;
 }
 
 function unknownsOf(rule: Rule, evidence: Evidence, nodes: readonly NodeEvidence[]): readonly HealthResult[] {
@@ -86,11 +91,20 @@ function unknownsOf(rule: Rule, evidence: Evidence, nodes: readonly NodeEvidence
   // Backups are read outside the cluster. Any other rule may look at each node, and at its Node.
   const looksAtNodes = reads.some((source) => source !== 'upkeep');
   const gaps = [
-    ...[...needs, ...uses].flatMap((need) => gapOf(need, evidence) ?? []),
-    ...(looksAtNodes ? [gapOf('nodeObjects', evidence), ...nodes.map((node) => gapOn(node, rule))] : []),
+    ...needs.map((need) => gapOf(need, evidence)),
+    ...uses.map((need) => asPartial(gapOf(need, evidence))),
+    ...(looksAtNodes
+      ? [asPartial(gapOf('nodeObjects', evidence)), ...nodes.map((node) => asPartial(gapOn(node, rule)))]
+      : []),
+    evidence.isTalosReader && RULES_OF_ADMIN.has(id) ? { why: NOT_PERMITTED, hasRun: true } : undefined,
   ];
 
   return gaps.flatMap((gap) => (gap === undefined ? [] : { id, state: 'unknown', isAdvisory, ...gap }));
+}
+
+/** For a fact that the rule can do without. A failed read may hide what an earlier poll has found, but a missing right never showed it. */
+function asPartial(gap: Gap | undefined): Gap | undefined {
+  return gap !== undefined && isNotPermitted(gap.why) ? { ...gap, hasRun: true } : gap;
 }
 
 /** While the whole API is down, a check reports that, so the single reads are not named. */
@@ -98,7 +112,10 @@ function gapOf(need: Need, evidence: Evidence): Gap | undefined {
   const why = whyUnread(need, evidence);
   if (why === undefined) return undefined;
 
-  return evidence.kubernetes === undefined ? { why: API_DOWN } : { what: titleOfNeed(need), why };
+  if (evidence.kubernetes !== undefined) return { what: titleOfNeed(need), why };
+
+  const { nodeObjects: whyNoNodes = '' } = evidence.unreadFacts ?? {};
+  return isNotPermitted(whyNoNodes) ? { what: WITHOUT_NODES, why: whyNoNodes } : { why: API_DOWN };
 }
 
 function gapOn(node: NodeEvidence, { needsEtcdSize, vitals = [] }: Rule): Gap | undefined {

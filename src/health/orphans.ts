@@ -11,6 +11,7 @@ import type { Claim } from '../kubernetes/kinds/storage.ts';
 import { CERTIFICATE_REQUESTS } from '../kubernetes/kinds/cluster.ts';
 import { isBeingDeleted } from '../kubernetes/kinds/fields.ts';
 import { lacksPods, type WorkloadObject } from '../kubernetes/kinds/workloads.ts';
+import { isNotPermitted } from '../base/not-permitted.ts';
 
 /** True if the pod is bound to a Node that no longer exists. Nothing updates its status. */
 export function isOrphanedPod(nodeName: string | undefined, nodes: readonly { readonly name: string }[]): boolean {
@@ -80,6 +81,8 @@ async function lacksCertificate(session: KubernetesSession, node: string, signal
     return false;
   } catch (reason) {
     signal.throwIfAborted();
+    if (isNotPermitted(messageOf(reason))) throw reason;
+
     return messageOf(reason).includes(NO_SERVING_CERTIFICATE);
   }
 }

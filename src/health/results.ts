@@ -20,8 +20,15 @@ export type HealthResult = {
       readonly what?: string;
       /** The result could not fail `ichor status`. */
       readonly isAdvisory?: boolean;
+      /** The rule has run and found nothing, but the credentials may not read all that it looks at. */
+      readonly hasRun?: boolean;
     }
 );
+
+/** True if the result is as good as these credentials can show. An alert that the same rule has raised with them is then over. */
+export function isClear(result: HealthResult): boolean {
+  return result.state === 'good' || (result.state === 'unknown' && result.hasRun === true);
+}
 
 export const NODE_DOWN = 'the node does not answer';
 

@@ -3,6 +3,7 @@ import { IchorError, messageOf, type IchorErrorCode, ReplyError } from '../base/
 import { DeadlineExceeded } from '../base/system.ts';
 import type { KubernetesReply } from './transport.ts';
 import { clipText } from '../base/clip-text.ts';
+import { NOT_PERMITTED } from '../base/not-permitted.ts';
 
 export interface KubernetesCall {
   /** The server's host and port, such as `10.0.4.101:6443`. */
@@ -29,6 +30,18 @@ export function errorOfReply(reply: KubernetesReply, call: Omit<KubernetesCall, 
     reply: { status: reply.status, text },
     hint,
   });
+}
+
+/** Builds the error for a 401 or 403 to limited credentials. Only the 403 is expected: a 401 means that they no longer work at all. */
+export function errorOfRefusal(reply: KubernetesReply, call: Omit<KubernetesCall, 'signal'>): IchorError {
+  const { status } = reply;
+  const text = statusMessage(reply.body);
+  const message =
+    status === 403
+      ? `${call.call} is ${NOT_PERMITTED}`
+      : `Kubernetes API at ${call.server} does not accept the kubeconfig (${status}): its token or certificate has expired or was revoked`;
+
+  return new ReplyError('permission-denied', message, { reply: { status, text } });
 }
 
 /** The answer, or `otherwise` when the call fails with one of these codes. */

@@ -1,7 +1,7 @@
 /** API server requests with timeouts and retries, and paginated lists. */
 import * as z from 'zod';
 import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline, timeoutText } from '../base/system.ts';
-import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
+import { errorOfRefusal, errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
 import { fields, list, optionalCount, text } from './kinds/fields.ts';
 import { parseAnswer } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
@@ -27,7 +27,12 @@ const HEALTH_PATHS = /^\/(?:readyz|livez)|\/nodes\/[^/]+\/proxy\/|\/pods\/[^/]+\
 /** The same page size as kubectl. */
 const PAGE_SIZE = 500;
 
-export function createExchange(clock: Clock, server: string, transport: KubernetesTransport): Exchange {
+export function createExchange(
+  clock: Clock,
+  server: string,
+  transport: KubernetesTransport,
+  isLimited = false,
+): Exchange {
   return async (request, { statuses, read }, { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = {}) => {
     let retryBudgetMs = timeoutMs * PAUSES_PER_TIMEOUT;
     const readPauses = request.method === 'GET' && !HEALTH_PATHS.test(request.path) ? [...READ_PAUSES_MS] : [];
@@ -45,6 +50,8 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
           if (readPauses.length === 0 || deadline.signal.aborted || !isReset(reason)) throw reason;
         });
         if (reply !== undefined && statuses.includes(reply.status)) return read(reply);
+
+        if (isLimited && reply !== undefined && [401, 403].includes(reply.status)) throw errorOfRefusal(reply, call);
 
         const pauseMs = retryDelayMs(reply, readPauses);
         if (reply !== undefined && pauseMs > retryBudgetMs) throw errorOfReply(reply, call);

@@ -16,6 +16,8 @@ export interface KubernetesCredentials {
   readonly keyPem: string;
   /** Sent with every request, with names in lower case: `authorization`. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** The user gave them as read-only, so a 403 is expected for some requests. */
+  readonly isLimited?: boolean;
 }
 
 /** Opens sessions. Nothing is dialled before the first call. */

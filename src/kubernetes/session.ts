@@ -26,7 +26,7 @@ export function createKubernetesConnector(clock: Clock, open: OpenTransport): Ku
     connect(target, credentials) {
       const server = socketKey(target.host, target.port);
       const transport = open(target, credentials);
-      const exchange = createExchange(clock, server, transport);
+      const exchange = createExchange(clock, server, transport, credentials.isLimited);
       const session = createSession(exchange, target, transport);
       cachingForms.set(session, (cache) => createSession(cache.wrap(exchange, server), target, transport));
       return session;

@@ -387,6 +387,8 @@ export interface Cluster {
 export interface RunningSource {
   /** The flags that give `ichor` and `talosctl` access: `--talosconfig FILE`. */
   readonly flags: readonly string[];
+  /** The talosconfig lacks the role os:admin, so Ichor knows no machine config and none of the cluster's secrets. */
+  readonly isReader?: boolean;
   /** What could not be read or understood, each with its reason. */
   readonly unread: readonly string[];
   /** The node's machine config, with its secrets. Undefined if the node did not answer. */

@@ -16,6 +16,7 @@ import { describeDrain } from './kubernetes/drain.ts';
 import { helmFor } from './kubernetes/helm-program.ts';
 import { describeKinds } from './kubernetes/kinds.ts';
 import { describeKubeVip } from './kubernetes/kube-vip.ts';
+import { describeReaderRole } from './kubernetes/reader-role.ts';
 
 const kubernetes = await startRealKubernetes();
 const session = kubernetes?.session();
@@ -38,5 +39,6 @@ describeKubeVip(session);
 describeCilium(session && helm && { session, helm });
 describeArgoCd(session);
 describeKinds(session, real('flux'));
+if (kubernetes !== undefined) describeReaderRole(kubernetes);
 // Last, since it breaks admission and discovery for a while.
 if (session !== undefined) describeDoctor(session);

@@ -34,7 +34,9 @@ function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 
 }
 
 export function bundleExpiries({ cluster, bundle, environment }: AccessRequest): readonly Expiry[] {
-  const all = SECRET_NAMES.map((secret): Expiry => {
+  // A reader knows only the CAs in its two client configs.
+  const known = cluster.running?.isReader === true ? (['talos-ca', 'kubernetes-ca'] as const) : SECRET_NAMES;
+  const all = known.map((secret): Expiry => {
     const crt = secretIn(bundle, secret)?.crt;
     const fix = `ichor rotate ${secret}`;
     const life =
@@ -44,6 +46,7 @@ export function bundleExpiries({ cluster, bundle, environment }: AccessRequest):
 
     return { name: SECRET_TITLES[secret], source: 'bundle', place: cluster.secrets, ...life, renewal: fix, fix };
   });
+
   return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));
 }
 

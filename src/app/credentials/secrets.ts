@@ -149,11 +149,16 @@ export async function openOrDraftBundle(
   };
 }
 
-export async function issueCredentials(bundle: SecretsBundle, host: Host): Promise<Credentials> {
+/** Issues an admin's certificates, except for an API for which credentials are `given`. */
+export async function issueCredentials(
+  bundle: SecretsBundle,
+  host: Host,
+  given: Partial<Credentials> = {},
+): Promise<Credentials> {
   const options = { now: wallClock.date(), random: host.random, ttlMs: RUN_CREDENTIALS_MS };
   const [talos, kubernetes] = await Promise.all([
-    talosIdentity(bundle, { ...options, roles: ['os:admin'] }),
-    kubernetesIdentity(bundle, options),
+    given.talos ?? talosIdentity(bundle, { ...options, roles: ['os:admin'] }),
+    given.kubernetes ?? kubernetesIdentity(bundle, options),
   ]);
   return { talos, kubernetes };
 }

@@ -1,4 +1,4 @@
-/** Opens a cluster for `status` and `doctor` with a talosconfig alone. Its model and its secrets stay in memory. */
+/** Opens a cluster without its file, for the commands that only read. Its model and its secrets stay in memory. */
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { secretsIn } from '../../health/gather/running-config.ts';
@@ -22,8 +22,11 @@ import type { ClusterAccess, DiagnosisAccess } from '../import/cluster-access.ts
 import type { ReachedNode } from '../import/list-nodes.ts';
 import { surveyCluster, type Survey } from '../import/read-cluster.ts';
 import { modelOf } from '../import/running-model.ts';
-import type { TalosContext } from '../../secrets/talosconfig.ts';
+import { hasAdminRole, type GivenAccess } from '../credentials/given-access.ts';
+import { bundleWithoutKeys } from '../credentials/talos-reader.ts';
+import { withKnownNodes, type KnownNode } from '../import/known-nodes.ts';
 import { talosNetwork } from '../nodes/access.ts';
+import { ONLY_FOR_ADMIN } from '../../health/without-file/admin-rules.ts';
 
 export interface RunningCluster {
   readonly cluster: Cluster;
@@ -34,43 +37,37 @@ export interface RunningCluster {
   readonly silences: Silences;
 }
 
-export interface RunningRequest {
-  readonly context: TalosContext;
-  /** Replace those of the context. */
-  readonly endpoints?: readonly string[];
-  /** The flags that have chosen the context and the endpoints. */
-  readonly flags: readonly string[];
+export interface RunningRequest extends GivenAccess {
   readonly environment: Environment;
+  /** The nodes of an earlier model. They are asked too, and stay in the model until the cluster is seen to lack them. */
+  readonly known?: readonly KnownNode[];
 }
 
 export async function openRunningCluster(host: Host, request: RunningRequest): Promise<RunningCluster> {
-  const { context, environment, flags } = request;
-  const silences = new Silences(environment.clock);
+  const { flags, known = [] } = request;
   const done = new AbortController();
-  const plain: ClusterAccess = {
-    talos: talosNetwork(environment).connector,
-    kubernetes: environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment),
-    credentials: { caPem: decodePem(context.ca), certPem: decodePem(context.crt), keyPem: decodePem(context.key) },
-    endpoints: request.endpoints ?? context.endpoints,
-    nodes: context.nodes ?? [],
-    skipsUnreachable: true,
-    now: wallClock.date(),
-    random: host.random,
-    signal: AbortSignal.any([host.signal, done.signal]),
-  };
-  host.redactor.add([context.key]);
+  const plain = accessOf({ ...host, signal: AbortSignal.any([host.signal, done.signal]) }, request);
+  const { isReader, kubeconfig } = plain;
+  const credentials = { talos: isReader ? plain.credentials : undefined, kubernetes: kubeconfig?.credentials };
+  const environment = { ...request.environment, credentials };
+  const silences = new Silences(environment.clock);
   const diagnosis = diagnosisAccess(plain, silences);
 
   try {
-    const survey = await surveyCluster({ ...plain, diagnosis });
+    const survey = withKnownNodes(await surveyCluster({ ...plain, diagnosis }), known);
     for (const text of new Set(survey.nodes.flatMap((node) => [node.text, node.storedText])))
       host.redactor.add([...secretsIn(text), ...secretsOfDocuments(configValues(text) ?? [])]);
     const planes = controlPlanesOf(survey);
-    const bundle = accessBundleOf(planes[0].config);
+    const authorities = { os: plain.credentials.caPem, k8s: kubeconfig?.credentials.caPem ?? '' };
+    const bundle = isReader ? await bundleWithoutKeys(authorities, host.random) : accessBundleOf(planes[0].config);
     host.redactor.add(secretValuesOf(bundle));
     const own = planes.map(({ config }) => parseTalosTarget(config.address ?? ''));
     const isDirect = typeof (await diagnosis.firstAnswering(own)) !== 'string';
-    const cluster = await modelOf(survey, { flags, unread: isDirect ? [] : [THROUGH_ENDPOINT] });
+    const cluster = await modelOf(survey, {
+      flags,
+      isReader,
+      unread: [isDirect ? [] : THROUGH_ENDPOINT, isReader ? ONLY_FOR_ADMIN : []].flat(),
+    });
     host.redactor.keepReadable([...publicNamesOf(host, cluster), ...flags]);
     if (isDirect) return { cluster, bundle, environment, silences };
 
@@ -85,6 +82,25 @@ export async function openRunningCluster(host: Host, request: RunningRequest): P
     // Ends the attempts that another address has overtaken.
     done.abort();
   }
+}
+
+function accessOf(
+  { random, signal }: Host,
+  { context, endpoints, kubeconfig, environment, known = [] }: RunningRequest,
+): ClusterAccess {
+  return {
+    talos: talosNetwork(environment).connector,
+    kubernetes: environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment),
+    credentials: { caPem: decodePem(context.ca), certPem: decodePem(context.crt), keyPem: decodePem(context.key) },
+    kubeconfig,
+    isReader: kubeconfig !== undefined && !hasAdminRole(context),
+    endpoints: endpoints ?? context.endpoints,
+    nodes: [...(context.nodes ?? []), ...known.flatMap(({ address }) => address ?? [])],
+    skipsUnreachable: true,
+    now: wallClock.date(),
+    random,
+    signal,
+  };
 }
 
 const THROUGH_ENDPOINT =

@@ -137,7 +137,7 @@ async function readNodeExpiries(reading: UpkeepReading): Promise<readonly Expiry
 }
 
 function isDue(seen: NodeObservation | undefined, { way, isThorough, cache, at }: UpkeepReading): boolean {
-  if (seen?.reached.kind !== 'secure') return false;
+  if (seen?.reached.kind !== 'secure' || way.cluster.running?.isReader === true) return false;
 
   const known = cache.nodes.get(seen.node);
   if (known !== undefined && known.boot === valueOf(seen.facts.bootId) && at - known.at < CERTIFICATES_MS) return false;

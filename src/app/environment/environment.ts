@@ -9,13 +9,13 @@ import { wallClock, type Clock } from '../../base/system.ts';
 import { createFactoryFetch, createWorldDialer, type Dialer } from '../../base/world.ts';
 import type { Fetch } from '../../images/http.ts';
 import { proxiedFetch } from '../../images/proxied-fetch.ts';
-import type { KubernetesConnector } from '../../kubernetes/port.ts';
+import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
 import type { PortProbe } from '../../observe/discovery/tcp-probe.ts';
 import type { ProxmoxConnector } from '../../providers/proxmox/port.ts';
 import { createFileStore } from '../../store/file-store.ts';
 import { stateDirectory, type StateEnvironment } from '../../store/paths.ts';
 import type { Store } from '../../store/port.ts';
-import type { TalosConnector } from '../../talos-api/port.ts';
+import type { TalosConnector, TalosCredentials } from '../../talos-api/port.ts';
 import type { Relay } from '../../providers/power/relayed-transport.ts';
 import { networkDialer } from '../../base/proxy-routes.ts';
 import { retryingFetch } from '../../images/retrying-fetch.ts';
@@ -39,6 +39,8 @@ export interface Environment {
   readonly simulated?: string;
   /** Makes steps poll less often than on real machines. */
   readonly minPauseMs?: (quietMs: number) => number;
+  /** The user's own credentials. If one is absent, Ichor issues an admin's certificate from the secrets bundle. */
+  readonly credentials?: { readonly talos?: TalosCredentials; readonly kubernetes?: KubernetesCredentials };
   /** Connectors that replace sockets when the simulation runs in this process. */
   readonly ports?: {
     readonly talos: TalosConnector;

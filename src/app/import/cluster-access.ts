@@ -1,7 +1,7 @@
 /** How a running cluster is reached with a talosconfig alone. */
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
-import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/port.ts';
+import type { KubernetesConnector, KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
@@ -18,6 +18,7 @@ import {
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { ANY_RELEASE } from './config-format.ts';
+import type { ApiAccess } from '../../kubernetes/kubeconfig-access.ts';
 
 export interface ClusterAccess {
   readonly talos: TalosConnector;
@@ -33,6 +34,10 @@ export interface ClusterAccess {
   readonly otherWayIn?: () => string | undefined;
   /** Present if the cluster is read to find its faults. The reader then takes each node as it is, and waits for none for long. */
   readonly diagnosis?: DiagnosisAccess;
+  /** Present if the user gave a kubeconfig. Otherwise a certificate is issued from a control plane's config. */
+  readonly kubeconfig?: ApiAccess;
+  /** The talosconfig may not read machine configs. Needs `kubeconfig`. */
+  readonly isReader?: boolean;
   readonly now: Date;
   readonly random: Random;
   readonly signal: AbortSignal;
@@ -101,13 +106,18 @@ export async function withKubernetes<T>(
     port: effectiveConfigOf(plane).kubernetes.apiPort,
   },
 ): Promise<T> {
+  using session = access.kubernetes.connect(target, access.kubeconfig?.credentials ?? (await adminOf(access, plane)));
+
+  return await task(session);
+}
+
+async function adminOf(access: ClusterAccess, plane: MachineConfig): Promise<KubernetesCredentials> {
   const authority = accessBundleOf(plane).certs.k8s;
   const { crt, key } = await issueKubernetesClientCertificate(decodePair(authority), {
     now: access.now,
     random: access.random,
     ttlMs: 15 * 60_000,
   });
-  using session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
 
-  return await task(session);
+  return { caPem: decodePem(authority.crt), certPem: crt, keyPem: key };
 }

@@ -163,7 +163,11 @@ function isSameNode(one: ListedNode, other: ListedNode): boolean {
 }
 
 function readAt(access: ClusterAccess, target: TalosTarget, via: TalosTarget | undefined): Promise<ReachedNode> {
-  const options = { signal: access.signal, takesTriedConfig: access.diagnosis !== undefined };
+  const options = {
+    signal: access.signal,
+    takesTriedConfig: access.diagnosis !== undefined,
+    readerEndpoint: access.isReader === true ? access.kubeconfig?.target : undefined,
+  };
   return withTalosSession(access, target, via, async (session) => ({
     ...(await readNode(session, options)),
     target,
@@ -189,15 +193,7 @@ async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNod
     try {
       return await readAt(access, target, undefined);
     } catch (reason) {
-      if (isTalosError(reason, 'permission-denied'))
-        throw new IchorError(
-          'refused',
-          `this talosconfig is not allowed to read the machine config of ${target.host}`,
-          {
-            hint: 'Use a talosconfig with the role os:admin.',
-            cause: reason,
-          },
-        );
+      if (isTalosError(reason, 'permission-denied')) throw roleTooWeak(access, target, reason);
 
       if (!isTalosError(reason) || access.signal.aborted) throw reason;
 
@@ -227,6 +223,20 @@ async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNod
 
   throw new IchorError(first.code, `no endpoint answers: ${silence ?? reasons.map(messageOf).join('; ')}`, {
     hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
+  });
+}
+
+function roleTooWeak({ isReader, diagnosis }: ClusterAccess, { host }: TalosTarget, cause: unknown): IchorError {
+  if (isReader === true)
+    return new IchorError('refused', `this talosconfig is not allowed to read the state of ${host}`, {
+      hint: 'Use a talosconfig with the role os:reader.',
+      cause,
+    });
+
+  const other = diagnosis === undefined ? '' : ' `status` and `doctor` also take os:reader, with --kubeconfig FILE.';
+  return new IchorError('refused', `this talosconfig is not allowed to read the machine config of ${host}`, {
+    hint: `Use a talosconfig with the role os:admin.${other}`,
+    cause,
   });
 }
 

@@ -17,6 +17,8 @@ import { securityKind } from '../../talos-api/resources/security.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { DiskFacts } from '../../images/disks/disk.ts';
 import { diskIdentity } from '../../images/disks/identity.ts';
+import type { KubernetesTarget } from '../../kubernetes/port.ts';
+import { readConfigOutline } from './config-outline.ts';
 
 export interface RunningNode {
   readonly config: MachineConfig;
@@ -46,11 +48,16 @@ const nodeIdKind = defineKind({
 interface ReadOptions extends CallOptions {
   /** By default, a config in try mode is refused. */
   readonly takesTriedConfig?: boolean;
+  /** The Kubernetes endpoint, if the caller may not read the machine config. The result then has only an outline of it. */
+  readonly readerEndpoint?: KubernetesTarget;
 }
 
 export async function readNode(session: TalosNodeSession, options: ReadOptions): Promise<RunningNode> {
   const { host } = session.target;
-  const { active, persistent = active } = await readNodeConfigs(session, options);
+  const { active, persistent = active } =
+    options.readerEndpoint === undefined
+      ? await readNodeConfigs(session, options)
+      : { active: { text: await readConfigOutline(session, options.readerEndpoint, options) }, persistent: undefined };
   const [written] = configsIn({ file: host, text: active.text });
   if (written === undefined)
     throw new IchorError('failed', `${host} has only a partial machine config`, {

@@ -32,7 +32,10 @@ interface NamedDraft {
 }
 
 /** A silent node that the cluster lists is part of the model, so that the rules report it. */
-export async function modelOf(survey: Survey, { flags, unread }: Omit<RunningSource, 'configOf'>): Promise<Cluster> {
+export async function modelOf(
+  survey: Survey,
+  { flags, unread, isReader }: Omit<RunningSource, 'configOf'>,
+): Promise<Cluster> {
   const { configs, schematics = new Map() } = toConfigsInput(survey.nodes, []);
   const silent = survey.silent.filter(({ role }) => role !== undefined);
   const gaps = [
@@ -46,16 +49,19 @@ export async function modelOf(survey: Survey, { flags, unread }: Omit<RunningSou
     importedImageKeys(machineImage(config, versionsOf(config).talos ?? FALLBACK_VERSIONS.talos), schematics);
   const whole = async () =>
     load(draftFromConfigs(configs.map(normalizeConfigFormat), { secrets: 'none', source: SOURCE, imageOf }), silent);
-  const { cluster, named } = await whole().catch((reason: unknown) => {
-    gaps.push(`the nodes' links and images, which cannot be imported: ${messageOf(reason)}`);
-    return load(bareDraft(configs), silent);
-  });
+  const bare = () => load(bareDraft(configs), silent);
+  const { cluster, named } = isReader
+    ? await bare()
+    : await whole().catch((reason: unknown) => {
+        gaps.push(`the nodes' links and images, which cannot be imported: ${messageOf(reason)}`);
+        return bare();
+      });
   const textOf = (name: string): string | undefined =>
-    survey.nodes.find(({ config }) => config.address === named.get(name)?.address)?.text;
+    isReader ? undefined : survey.nodes.find(({ config }) => config.address === named.get(name)?.address)?.text;
 
   // No subnet is searched: nothing would tell which machine there is a silent node.
   const { subnet: _, ...network } = cluster.network;
-  return { ...cluster, network, secrets: SOURCE, running: { flags, unread: gaps, configOf: textOf } };
+  return { ...cluster, network, secrets: SOURCE, running: { flags, isReader, unread: gaps, configOf: textOf } };
 }
 
 async function load({ draft, configs }: NamedDraft, silent: readonly ListedNode[]) {

@@ -19,7 +19,16 @@ export interface ContextChoice {
   readonly context?: string;
 }
 
-export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Promise<TalosContext> {
+interface NamedContext {
+  readonly name: string;
+  readonly context: TalosContext;
+}
+
+export async function readTalosContext(host: Host, choice: ContextChoice): Promise<TalosContext> {
+  return (await readNamedTalosContext(host, choice)).context;
+}
+
+export function readNamedTalosContext({ env, cwd }: Host, choice: ContextChoice): Promise<NamedContext> {
   const file = talosconfigPath(env, choice.talosconfig);
   if (!existsSync(resolve(cwd, file)))
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {
@@ -33,11 +42,11 @@ export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Pro
 
 const NOT_OF_OMNI = 'Ichor needs a certificate with the role os:admin, which Omni’s talosconfigs do not have.';
 
-function chosenContext(text: string, file: string, choice: ContextChoice): TalosContext {
+function chosenContext(text: string, file: string, choice: ContextChoice): NamedContext {
   const talosconfig = parseTalosconfig(text, file);
   const name = choice.context ?? talosconfig.context;
   const found = talosconfig.contexts.get(name);
-  if (found !== undefined) return requireUsableContext(found, file);
+  if (found !== undefined) return { name, context: requireUsableContext(found, file) };
 
   const names = [...talosconfig.contexts.keys()];
   const isOfOmni = readYaml(text, file).document.hasIn(['contexts', name, 'auth', 'siderov1']);

@@ -16,6 +16,7 @@ import type { Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import type { Silences } from '../../observe/discovery/silences.ts';
 import type { SharedReads } from '../../observe/discovery/shared-reads.ts';
+import { asReader } from '../credentials/talos-reader.ts';
 
 /** A node's current address, as given with `--at`. */
 export interface At {
@@ -43,7 +44,7 @@ export async function openAccess(
 ): Promise<OpenedAccess> {
   // The bundle may be a draft, or have the new secrets of a rotation.
   host.redactor.add(secretValuesOf(bundle));
-  const credentials = await issueCredentials(bundle, host);
+  const credentials = await issueCredentials(bundle, host, environment.credentials);
   const network = talosNetwork(withDnsNames(environment, cluster));
 
   return {
@@ -64,10 +65,13 @@ export function talosNetwork({
   clock,
   dialer,
   ports,
+  credentials,
 }: Environment): Pick<NodeSessionsOptions, 'clock' | 'connector' | 'probe'> {
+  const connector = ports?.talos ?? createTalosConnector({ clock, dialer });
+
   return {
     clock,
-    connector: ports?.talos ?? createTalosConnector({ clock, dialer }),
+    connector: credentials?.talos === undefined ? connector : asReader(connector),
     probe: ports?.probe ?? createTcpProbe(dialer, clock),
   };
 }

@@ -46,7 +46,7 @@ export async function readLoads(
   observation: Observation,
   nodes: readonly string[],
 ): Promise<ReadonlyMap<string, NodeLoad | undefined>> {
-  const { talos } = await issueCredentials(bundle, host);
+  const { talos } = await issueCredentials(bundle, host, environment.credentials);
   const { connector } = talosNetwork(withDnsNames(environment, cluster));
   const wayTo = (node: string) => {
     const reached = nodeIn(observation, node)?.reached;
@@ -129,7 +129,7 @@ export async function withKubernetes<T>(
     environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));
   using session = connector.connect(
     { host: server, port: KUBERNETES_API_PORT },
-    (await issueCredentials(bundle, host)).kubernetes,
+    (await issueCredentials(bundle, host, environment.credentials)).kubernetes,
   );
 
   return await read(session);

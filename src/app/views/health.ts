@@ -9,6 +9,8 @@ import { valueOf, type Fact, type NodeObservation, type Observation } from '../.
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
 import type { HealthResult } from '../../health/results.ts';
+import { isNotPermitted } from '../../base/not-permitted.ts';
+import { whyFactUnread } from '../../observe/facts/failed-reads.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -48,6 +50,8 @@ export function healthOf({ observation, conditions, causes, results, run }: Heal
 
   const open = worstOpenItem({ results, causes });
   if (open !== undefined) return { word: open.word, tone: open.severity === 'error' ? 'bad' : 'warning', count };
+
+  if (isNotPermitted(whyFactUnread(kubernetes))) return { word: 'Kubernetes not checked', tone: 'warning', count };
 
   // A member of the cluster that is away has failed a check, so any other absent node is yet to be installed.
   const isRecovering = causes.some(({ rule }) => rule === 'api-restarted');

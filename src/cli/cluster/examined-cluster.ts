@@ -6,10 +6,10 @@ import { openBundle } from '../../app/credentials/secrets.ts';
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { Silences } from '../../observe/discovery/silences.ts';
-import { talosconfigPath } from '../../secrets/talosconfig.ts';
+import { talosconfigPath, type TalosContext } from '../../secrets/talosconfig.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
-import type { FileFlags, TalosconfigFlags, WorldFlags } from '../flags.ts';
+import type { FileFlags, AccessFlags, WorldFlags } from '../flags.ts';
 import { openEnvironment } from '../world.ts';
 import { NoClusterFile } from '../../app/project/cluster-file.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -21,10 +21,10 @@ export interface ExaminedCluster extends RunningCluster {
 
 export async function openExaminedCluster(
   context: IchorContext,
-  flags: FileFlags & TalosconfigFlags & WorldFlags,
+  flags: FileFlags & AccessFlags & WorldFlags,
 ): Promise<ExaminedCluster> {
-  const { talosconfig, endpoints } = flags;
-  const choice = talosconfigChoice(flags);
+  const { talosconfig } = flags;
+  refuseAccessConflicts(flags);
   if (talosconfig === undefined) {
     const cluster = await requireClusterOrTalosconfig(context, flags);
     const environment = openEnvironment(context, flags);
@@ -39,30 +39,31 @@ export async function openExaminedCluster(
   }
 
   // The importer is loaded only by a command that needs it.
-  const [{ readTalosContext }, { openRunningCluster }] = await Promise.all([
-    import('../../app/import/talos-context.ts'),
+  const [{ readGivenAccess }, { openRunningCluster }] = await Promise.all([
+    import('../../app/credentials/given-access.ts'),
     import('../../app/diagnosis/running-cluster.ts'),
   ]);
-  const chosen = await readTalosContext(context, flags);
-  const own = { ...context, env: { ICHOR_PROXY: chosen.proxy, ...context.env, TALOSCONFIG: talosconfig } };
-  const request = { context: chosen, endpoints, flags: ['--talosconfig', talosconfig, ...choice] };
+  const request = await readGivenAccess(context, { ...flags, talosconfig });
+  const own = withOwnConfigs(context, flags, request.context);
 
   return { context: own, ...(await openRunningCluster(own, { ...request, environment: openEnvironment(own, flags) })) };
 }
 
-/** Returns the flags that choose within the talosconfig. Throws if the flags contradict each other. */
-export function talosconfigChoice({
-  talosconfig,
-  context,
-  endpoints,
-  file,
-}: FileFlags & TalosconfigFlags): readonly string[] {
-  const choice = [
-    ...(context === undefined ? [] : ['--context', context]),
-    ...(endpoints === undefined ? [] : ['--endpoints', endpoints.join(',')]),
-  ];
-  if (talosconfig === undefined && choice.length > 0)
-    throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
+/** Takes the given configs for the user's own, so that their expiry is reported and the talosconfig's proxy is used. */
+export function withOwnConfigs(
+  context: IchorContext,
+  { talosconfig, kubeconfig = context.env['KUBECONFIG'] }: AccessFlags,
+  { proxy }: TalosContext,
+): IchorContext {
+  return { ...context, env: { ICHOR_PROXY: proxy, ...context.env, TALOSCONFIG: talosconfig, KUBECONFIG: kubeconfig } };
+}
+
+/** Throws if the flags contradict each other. */
+export function refuseAccessConflicts(flags: FileFlags & AccessFlags): void {
+  const { talosconfig, file } = flags;
+  const dependent = (['context', 'endpoints', 'kubeconfig'] as const).find((name) => flags[name] !== undefined);
+  if (talosconfig === undefined && dependent !== undefined)
+    throw new IchorError('invalid-input', `--${dependent} has no effect without --talosconfig`, {
       hint: 'Add --talosconfig FILE.',
     });
 
@@ -74,8 +75,6 @@ export function talosconfigChoice({
         hint: 'Specify only one of them.',
       },
     );
-
-  return choice;
 }
 
 /** Loads the cluster file. If there is none, the error names --talosconfig. */

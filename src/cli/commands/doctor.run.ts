@@ -19,7 +19,7 @@ import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
-import { overallState } from '../../health/overall.ts';
+import { notPermittedIn, overallState } from '../../health/overall.ts';
 import { resultsOf } from '../../health/judge.ts';
 
 export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
@@ -35,6 +35,15 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       hint: 'Specify only one of them.',
     });
 
+  if (flags.probe === true && flags.kubeconfig !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      '--probe creates pods, so it cannot be combined with a read-only --kubeconfig',
+      {
+        hint: 'Use a talosconfig with the role os:admin, and leave --kubeconfig out.',
+      },
+    );
+
   if (words.length > 0) return explainText(this, flags, words.join(' '));
 
   const examined =
@@ -47,14 +56,18 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
     printJson(this, {
       cluster: evidence.cluster,
       causes,
-      unread: evidence.unread,
+      unread: [...evidence.unread, ...notPermittedIn(resultsOf({ evidence, causes }))],
       notExamined: skipped,
     });
   else printProse(this, text);
 
   if (flags.report !== undefined) {
     await writeJsonFile(this, flags.report, { causes, ...evidence });
-    say(this, `Wrote ${flags.report}. It has addresses, names and log lines, and none of the cluster's secrets.`);
+    const secrets =
+      evidence.isTalosReader === true
+        ? ". Without the role os:admin, Ichor does not know the cluster's secrets and cannot hide them there, so read it before you share it"
+        : ", and none of the cluster's secrets";
+    say(this, `Wrote ${flags.report}. It has addresses, names and log lines${secrets}.`);
   }
 
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);

@@ -6,11 +6,11 @@ import { docsOf } from '../docs.ts';
 import {
   fileFlag,
   outputFlag,
-  talosconfigFlags,
+  accessFlags,
   worldFlag,
   type FileFlags,
   type OutputFlags,
-  type TalosconfigFlags,
+  type AccessFlags,
   type WorldFlags,
 } from '../flags.ts';
 
@@ -48,7 +48,7 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
   ),
 });
 
-export interface DoctorFlags extends FileFlags, TalosconfigFlags, OutputFlags, WorldFlags {
+export interface DoctorFlags extends FileFlags, AccessFlags, OutputFlags, WorldFlags {
   readonly report?: string;
   readonly from?: string;
   readonly probe?: boolean;
@@ -60,7 +60,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      ...talosconfigFlags,
+      ...accessFlags,
       probe: {
         kind: 'boolean',
         brief: 'Also test pod traffic, Services and DNS with short-lived pods',

@@ -7,7 +7,7 @@ import { openLifecycle } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { requireClusterOrTalosconfig, talosconfigChoice } from '../cluster/examined-cluster.ts';
+import { requireClusterOrTalosconfig, refuseAccessConflicts } from '../cluster/examined-cluster.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { printJson, printProse } from '../output.ts';
@@ -77,7 +77,7 @@ interface Source extends Omit<ClusterToJudge, 'bundle' | 'at'> {
 }
 
 async function openSource(context: IchorContext, flags: OutdatedFlags): Promise<Source> {
-  talosconfigChoice(flags);
+  refuseAccessConflicts(flags);
   if (flags.talosconfig === undefined) {
     const cluster = await requireClusterOrTalosconfig(context, flags);
     const ofFile = { host: context, cluster, readFile: readTextFileIfThere, hasFile: true };

@@ -26,7 +26,13 @@ import { volumeUsageOf, type VolumeUsage } from '../../health/vitals/volume-usag
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { listApplications } from '../../lifecycle/add-ons/index.ts';
 import type { UpkeepRequest } from '../../health/gather/basic.ts';
-import { overallState, failedReadsOf, type OverallState } from '../../health/overall.ts';
+import {
+  overallState,
+  failedReadsOf,
+  idsNotPermitted,
+  notPermittedIn,
+  type OverallState,
+} from '../../health/overall.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   if (flags.talosconfig !== undefined && flags.out !== undefined)
@@ -193,14 +199,19 @@ function statusJson(
   { ofSelected, conditions, causes, results, unreadyWorkloads, applications, backups, boots }: StatusReport,
 ) {
   const failedReads = failedReadsOf(results);
-  const unread = [...(cluster.running?.unread ?? []), ...failedReads.map(({ text }) => text)];
+  const unread = [
+    ...(cluster.running?.unread ?? []),
+    ...notPermittedIn(results),
+    ...failedReads.map(({ text }) => text),
+  ];
+  const notChecked = new Set([...failedReads.flatMap((read) => read.notChecked), ...idsNotPermitted(results)]);
 
   return {
     observation: ofSelected,
     conditions,
     causes,
     ...((cluster.running !== undefined || unread.length > 0) && { unread }),
-    ...(failedReads.length > 0 && { notChecked: [...new Set(failedReads.flatMap(({ notChecked }) => notChecked))] }),
+    ...(notChecked.size > 0 && { notChecked: [...notChecked] }),
     ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
     ...(applications.length > 0 && { applications }),
     ...(backups && { backups }),

@@ -8,16 +8,16 @@ import {
   fileFlag,
   nodeFlag,
   outputFlag,
-  talosconfigFlags,
+  accessFlags,
   worldFlag,
-  type TalosconfigFlags,
+  type AccessFlags,
   type FileFlags,
   type NodeFlags,
   type OutputFlags,
   type WorldFlags,
 } from '../flags.ts';
 
-export interface StatusFlags extends FileFlags, TalosconfigFlags, NodeFlags, OutputFlags, WorldFlags {
+export interface StatusFlags extends FileFlags, AccessFlags, NodeFlags, OutputFlags, WorldFlags {
   readonly details?: boolean;
   readonly watch: boolean;
   readonly interval: number;
@@ -38,7 +38,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      ...talosconfigFlags,
+      ...accessFlags,
       ...nodeFlag,
       watch: { kind: 'boolean', brief: 'Refresh on every change, until stopped', default: false },
       interval: {

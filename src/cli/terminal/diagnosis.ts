@@ -13,7 +13,7 @@ import { importHint, withAccessFlags } from '../../health/without-file/commands.
 import { ownerText } from '../../kubernetes/version-owners.ts';
 import { procedureOf } from './conditions.ts';
 import { renderBackupLine } from './backup-line.ts';
-import { whyHealthUnknown } from '../../health/overall.ts';
+import { notPermittedIn, whyHealthUnknown } from '../../health/overall.ts';
 import { resultsOf } from '../../health/judge.ts';
 import { capitalised } from '../../base/capitalised.ts';
 
@@ -24,12 +24,13 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
   const errors = causes.filter(({ severity }) => severity === 'error').length;
   const counts = [countedIfAny(errors, 'problem'), countedIfAny(causes.length - errors, 'warning')].flat();
   const found = [quorumLine(causes) ?? [], counts.join(', ')].flat().join('; ');
-  const whyUnknown = whyHealthUnknown(resultsOf({ evidence, causes }));
+  const results = resultsOf({ evidence, causes });
+  const whyUnknown = whyHealthUnknown(results);
   const verdict = [whyUnknown === undefined ? [] : 'health unknown', found || []].flat().join(', ');
   const head = `${cluster}: ${verdict || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
-    ...[...truncateNames(unread), ...notExamined(sources, accessFlags === undefined)].map(
+    ...[...truncateNames(unread), ...notPermittedIn(results), ...notExamined(sources, accessFlags === undefined)].map(
       (line) => `  ${visibleText(withAccessFlags(line, accessFlags))}`,
     ),
   ];

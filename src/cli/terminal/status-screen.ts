@@ -13,6 +13,7 @@ import type { BackupSummary } from '../../health/gather/protection.ts';
 import { renderBackupLine, withOneBackupWarning } from './backup-line.ts';
 import type { VolumeUsage } from '../../health/vitals/volume-usage.ts';
 import { renderVolumeUsage } from './volume-usage.ts';
+import { notPermittedIn } from '../../health/overall.ts';
 
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
@@ -47,12 +48,17 @@ export function renderStatusScreen(screen: StatusScreen): string {
 }
 
 function notesWithoutFile(
-  { cluster: { running }, observation, columns }: StatusScreen,
+  { cluster: { running }, observation, results, columns }: StatusScreen,
   shown: readonly string[],
 ): readonly string[] {
   if (running === undefined) return [];
-  const gaps = ['Not examined:', ...[...running.unread, ONLY_WITH_FILE].map((line) => `  ${visibleText(line)}`)];
+
+  const gaps = [
+    'Not examined:',
+    ...[...running.unread, ...notPermittedIn(results), ONLY_WITH_FILE].map((line) => `  ${visibleText(line)}`),
+  ];
   const hint = importHint(shown, running.flags, observation.nodes);
+
   return [...(hint === undefined ? [] : [visibleText(hint)]), gaps.join('\n')].map((text) => wrapText(text, columns));
 }
 

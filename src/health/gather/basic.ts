@@ -38,6 +38,7 @@ import { UnreadLog } from './unread-log.ts';
 import { neededKinds, readKinds } from './needed-kinds.ts';
 import { whyFactUnread, whyIncomplete } from '../../observe/facts/failed-reads.ts';
 import { RULES } from '../rules/all.ts';
+import { isNotPermitted } from '../../base/not-permitted.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -130,12 +131,13 @@ export async function gatherBasics(
     at: observation.at,
     sources: CHEAP_SOURCES.filter((source) => source !== 'upkeep' || upkeep !== undefined),
     accessFlags: cluster.running?.flags,
+    isTalosReader: cluster.running?.isReader || undefined,
     endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
     vip: cluster.network.vip,
     bundle: observation.bundle,
     nodes: await reading,
     kubernetes,
-    whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
+    whyNoKubernetes: whyApiIsDown(input),
     ...observed,
     pending: input.pending,
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
@@ -147,6 +149,11 @@ export async function gatherBasics(
     certificates: upkeep?.certificates ?? [],
     ...log.evidence,
   };
+}
+
+/** An API server that refuses limited credentials has answered. */
+function whyApiIsDown({ kubernetes }: HealthInput): string | undefined {
+  return kubernetes.kind === 'closed' && !isNotPermitted(kubernetes.why) ? kubernetes.why : undefined;
 }
 
 async function readNode(node: HealthNode, reading: Reading, isSampled: boolean): Promise<Partial<NodeReadings>> {

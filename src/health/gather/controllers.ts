@@ -16,6 +16,7 @@ import {
 } from '../../kubernetes/kinds/fields.ts';
 import { SERVICES } from '../../kubernetes/kinds/services.ts';
 import { allWorkloads } from '../../kubernetes/kinds/workloads.ts';
+import { isNotPermitted } from '../../base/not-permitted.ts';
 
 const MAX_OBJECTS = 50;
 
@@ -170,7 +171,10 @@ export async function readKubeletErrors({
       await session.dialKubelet?.(node, options);
     }).then(
       () => [],
-      (reason: unknown) => [{ node, error: messageOf(reason) }],
+      (reason: unknown) => {
+        if (isNotPermitted(messageOf(reason))) throw reason;
+        return [{ node, error: messageOf(reason) }];
+      },
     ),
   );
   const errors = (await Promise.all(answers)).flat();

@@ -12,6 +12,7 @@ import { readFailingControllers } from './failing-controllers.ts';
 import { runningConfig } from './running-config.ts';
 import { isRefusedIn } from '../../observe/machine-config/refused-config.ts';
 import type { NodeProblem } from '../../observe/symptoms/problem.ts';
+import { unlessNotPermitted } from '../../base/not-permitted.ts';
 
 export interface NodeReading {
   readonly session: TalosNodeSession;
@@ -56,7 +57,9 @@ async function readProblems({ session, options }: NodeReading): Promise<Partial<
   const problems = await readNodeProblems(session, options);
   if (problems.every(({ refused }) => refused === undefined)) return { problems };
 
-  const running = (await readActiveMachineConfig(session, options))?.text ?? '';
+  const config = await readActiveMachineConfig(session, options).catch(unlessNotPermitted);
+  const running = config?.text ?? '';
+
   // Talos starts the kubelet afresh with each change, so its crash is current even if the error names no flag.
   const isStillSet = (one: NodeProblem): boolean =>
     isRefusedIn([running], one) ||

@@ -2,6 +2,7 @@
 import { messageOf } from '../../base/errors.ts';
 import type { Evidence, KubernetesFacts } from '../evidence.ts';
 import { keyOf, titleOfNeed, type Need } from '../needs.ts';
+import { isNotPermitted } from '../../base/not-permitted.ts';
 
 type Unread = Pick<Evidence, 'unread' | 'unreadFacts'>;
 
@@ -24,9 +25,10 @@ export class UnreadLog {
     return { unread: this.#lines, unreadFacts: Object.keys(this.#facts).length > 0 ? this.#facts : undefined };
   }
 
+  /** Leaves out what limited credentials may not read. The views list that once, from the results. */
   note(line: string): void {
     this.#signal.throwIfAborted();
-    this.#lines.push(line);
+    if (!isNotPermitted(line)) this.#lines.push(line);
   }
 
   /** For the reads that no rule declares. */

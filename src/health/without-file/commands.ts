@@ -17,7 +17,7 @@ export function withAccess(remedy: Remedy, node: string | undefined, evidence: E
   };
   const talosctl = (name: string, ...words: readonly string[]) => [
     'talosctl',
-    ...flags,
+    ...(evidence.isTalosReader && !isOpenToReader(words) ? adminFlags(flags) : withoutFlag('--kubeconfig', flags)),
     '-n',
     addressOf(name),
     ...words,
@@ -25,7 +25,7 @@ export function withAccess(remedy: Remedy, node: string | undefined, evidence: E
   const translated = ({ argv }: RemedyCommand): readonly string[] => {
     const [program, verb = '', name = 'NODE', ...rest] = argv;
     if (program !== 'ichor') return argv;
-    if (READERS.includes(verb)) return name === 'MESSAGE' ? argv : [...argv, ...flags];
+    if (READERS.includes(verb)) return name === 'MESSAGE' ? argv : [...argv, ...flagsFor(argv, flags)];
     if (verb === 'talosctl') return talosctl(name, ...rest.filter((word) => word !== '--'));
     if (verb === 'services') return talosctl(name, 'service');
 
@@ -42,6 +42,32 @@ export function withAccess(remedy: Remedy, node: string | undefined, evidence: E
   });
 }
 
+/** Stands for a file that a user with limited credentials has to supply. */
+const ADMIN_TALOSCONFIG = 'ADMIN_TALOSCONFIG';
+
+function withoutFlag(flag: string, flags: readonly string[]): readonly string[] {
+  return flags.filter((word, index) => word !== flag && flags[index - 1] !== flag);
+}
+
+/** The flags for a command that needs full rights. A kubeconfig shows that the given credentials are limited. */
+function adminFlags(flags: readonly string[]): readonly string[] {
+  if (!flags.includes('--kubeconfig')) return flags;
+
+  const endpoints = flags.indexOf('--endpoints');
+  return ['--talosconfig', ADMIN_TALOSCONFIG, ...(endpoints < 0 ? [] : flags.slice(endpoints, endpoints + 2))];
+}
+
+function flagsFor(command: readonly string[], flags: readonly string[]): readonly string[] {
+  return command.includes('--probe') ? adminFlags(flags) : flags;
+}
+
+const READER_COMMAND =
+  /^(logs|dmesg|events|containers|memory|mounts|processes|usage|time|version|etcd (status|members|alarm list)|get (?!machineconfig|mc\b|\w*(spec|config)))|^services?( \S+)?$/;
+
+function isOpenToReader(talosctlWords: readonly string[]): boolean {
+  return READER_COMMAND.test(talosctlWords.join(' '));
+}
+
 const SERVICE = /^(SERVICE|kubelet|etcd|cri|machined|controller-runtime|ext-.*)$/;
 
 function isRunbook(part: string | RemedyCommand | undefined): boolean {
@@ -51,10 +77,9 @@ function isRunbook(part: string | RemedyCommand | undefined): boolean {
 /** Adds the flags to each `ichor doctor` and `ichor status` that a text quotes. */
 export function withAccessFlags(text: string, flags: readonly string[] | undefined): string {
   if (flags === undefined) return text;
-  const words = flags.map(shellWord).join(' ');
   return text.replaceAll(
     /`(ichor (?:doctor|status)(?: --[a-z]+)*)`/g,
-    (_, command: string) => `\`${command} ${words}\``,
+    (_, command: string) => `\`${command} ${flagsFor(command.split(' '), flags).map(shellWord).join(' ')}\``,
   );
 }
 
@@ -66,6 +91,8 @@ export function importHint(
 ): string | undefined {
   if (accessFlags === undefined || !texts.some((text) => /`ichor (?!doctor|status)/.test(text))) return undefined;
   const skips = nodes.some(({ reached }) => reached.kind !== 'secure') ? ['--skip-unreachable'] : [];
-  const command = ['ichor', 'import', 'cluster', ...accessFlags, '--own-key', ...skips].map(shellWord).join(' ');
+  const command = ['ichor', 'import', 'cluster', ...adminFlags(accessFlags), '--own-key', ...skips]
+    .map(shellWord)
+    .join(' ');
   return `Ichor's commands other than \`doctor\` and \`status\` need a cluster file. \`${command}\` writes one, and changes nothing on the nodes.`;
 }

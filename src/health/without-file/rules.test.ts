@@ -6,6 +6,7 @@ import type { Evidence } from '../evidence.ts';
 import type { Rule } from '../rule.ts';
 import { RULES } from '../rules/all.ts';
 import { RULES_OF_FILE, rulesWithoutFile, WITHOUT_FILE } from './rules.ts';
+import { RULES_OF_ADMIN } from './admin-rules.ts';
 
 const FOLDER = 'test/fixtures/doctor';
 const accessFlags = ['--talosconfig', 'talosconfig'];
@@ -14,7 +15,7 @@ const reportOf = (file: string): Evidence => upgradeEvidence(JSON.parse(readFile
 it('the tables name only rules that exist', () => {
   const ids = new Set(RULES.map(({ id }) => id));
 
-  expect([...RULES_OF_FILE, ...Object.keys(WITHOUT_FILE)].filter((id) => !ids.has(id))).toEqual([]);
+  expect([...RULES_OF_FILE, ...RULES_OF_ADMIN, ...Object.keys(WITHOUT_FILE)].filter((id) => !ids.has(id))).toEqual([]);
 });
 
 it.each(readdirSync(FOLDER).filter((file) => file.endsWith('.json')))(

@@ -4,13 +4,14 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { ETCD_ANSWER_MS, isLeaderless } from '../symptoms/etcd.ts';
-import { isTalosError } from '../../talos-api/errors.ts';
+import { isTalosError, TalosApiError } from '../../talos-api/errors.ts';
 import { alarmsIn, isAlarm } from '../../talos-api/etcd-alarms.ts';
 import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, EtcdMemberStatus, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { ETCD_NOT_STARTED, read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
 import { readPartitionLabels } from './disks.ts';
 import { readMembership, type Membership } from './etcd-membership.ts';
+import { unlessNotPermitted } from '../../base/not-permitted.ts';
 
 /** etcd creates this folder at its first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
@@ -138,13 +139,21 @@ export function storageVersionOf({ storageVersion, isLearner }: EtcdMemberStatus
   return isLearner ? undefined : /^\d+\.\d+/.exec(storageVersion)?.[0];
 }
 
+/** Fails as `ETCD_DATA` describes. A reader may not read files, but gets the same answers from a listing. */
+async function readDataFolder(session: TalosNodeSession, options: CallOptions): Promise<void> {
+  if ((await session.readFile(ETCD_DATA, options).catch(unlessNotPermitted)) !== undefined) return;
+
+  const isThere = (await session.listFiles(ETCD_DATA, options)) !== undefined;
+  throw new TalosApiError(isThere ? 'invalid-argument' : 'not-found', ETCD_DATA);
+}
+
 async function checkForData(
   session: TalosNodeSession,
   service: ServiceInfo,
   options: CallOptions,
 ): Promise<Fact<EtcdObservation>> {
   try {
-    await session.readFile(ETCD_DATA, options);
+    await readDataFolder(session, options);
   } catch (reason) {
     options.signal?.throwIfAborted();
     if (isTalosError(reason, 'invalid-argument'))

@@ -10,6 +10,7 @@ import { condenseMessage, readLog, removeEscapes, type NodeProblem, type Problem
 import { usesNtsKind } from '../../talos-api/resources/time.ts';
 import { timeHint } from '../../catalog/time.ts';
 import { hasControlPlaneServices } from './service-start.ts';
+import { unlessNotPermitted } from '../../base/not-permitted.ts';
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
@@ -71,7 +72,9 @@ export async function readLabelProblems(source: ProblemSource): Promise<readonly
   const { session, options, services } = source;
   if (hasControlPlaneServices(services)) return [];
 
-  const wanted = (await readAll(session, nodeLabelKind, options)).map(({ key }) => key).filter(isRefusedToKubelets);
+  // Only an admin may read the labels. That must not hide the node's other problems from a reader.
+  const labels = (await readAll(session, nodeLabelKind, options).catch(unlessNotPermitted)) ?? [];
+  const wanted = labels.map(({ key }) => key).filter(isRefusedToKubelets);
   if (wanted.length === 0) return [];
 
   const named = (await readLog(source, CONTROLLERS)).flatMap((line) => LABEL_ERROR.exec(line)?.[1]?.split(', ') ?? []);

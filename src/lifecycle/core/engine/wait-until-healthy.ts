@@ -71,7 +71,7 @@ export async function verifyHealth(
     const ofFile = await healthInput(deps, absent, signal);
     if (ofFile.kubernetes.kind === 'open') runningDns ??= await readRunningDns(ofFile);
 
-    const dns = runningDns ?? configuredDns(deps.cluster);
+    const dns = runningDns ?? (deps.cluster.running?.isReader ? undefined : configuredDns(deps.cluster));
     const input = {
       ...ofFile,
       cluster: withRunningEndpoint(ofFile.cluster, pending),
