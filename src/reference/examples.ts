@@ -48,7 +48,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   watch: [
     ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters in a folder'],
-    ['ichor watch --webhook ntfy=env:NTFY_URL', 'Send alerts to the topic in that variable'],
+    ['ichor watch --talosconfig talosconfig --webhook ntfy=env:NTFY_URL', 'Send alerts for a cluster without a file'],
     ['ichor watch --apply --git https://git.example/ops', 'Apply each commit of a repository'],
   ],
   ui: [

@@ -3,6 +3,9 @@ import { pino, type Logger } from 'pino';
 import type { WatchEvent } from '../app/watch/state.ts';
 import type { Watch } from '../app/watch/watch.ts';
 import type { Clock } from '../base/system.ts';
+import { notPermittedIn } from '../health/overall.ts';
+import { ONLY_WITH_FILE } from '../health/sources.ts';
+import { ONLY_FOR_ADMIN } from '../health/without-file/admin-rules.ts';
 
 export type Log = Pick<Logger, 'debug' | 'info' | 'warn' | 'error'>;
 export type LogLevel = keyof Log;
@@ -22,6 +25,7 @@ export function createLog(write: (line: string) => void, level: LogLevel, clock:
 /** Logs the watch's events. Levels above `debug` report only state changes, so a persistent error appears once. */
 export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
   const last = new Map<string, LoggedState>();
+  const loggedGaps = new Set<string>();
   watch.subscribe((event) => {
     if (event.kind === 'note') return log[event.level]({ event: 'note', cluster: event.cluster }, event.text);
     if (event.kind === 'source')
@@ -37,6 +41,7 @@ export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
 
     logState(log, event, last.get(cluster));
     logApply(log, event.state, last.get(cluster));
+    logGaps(log, event.state, loggedGaps);
     const { spec, fileError, error, isMine, apply } = event.state;
     last.set(cluster, { spec, fileError, error, isMine, apply });
   });
@@ -53,9 +58,24 @@ function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], befor
   log[level]({ event: `apply-${state}`, cluster, revision, fix }, message);
 }
 
+/** Logs once what cannot be checked without a cluster file, or with limited credentials. */
+function logGaps(log: Log, { name: cluster, poll }: StateEvent['state'], logged: Set<string>): void {
+  const running = poll?.spec.running;
+  if (poll === undefined || running === undefined) return;
+
+  const all = [ONLY_WITH_FILE, running.isReader ? ONLY_FOR_ADMIN : [], notPermittedIn(poll.results)].flat();
+  for (const gap of new Set(all).difference(logged)) {
+    logged.add(gap);
+    log.info({ event: 'not-checked', cluster }, `Not checked: ${gap}.`);
+  }
+}
+
 function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | undefined): void {
   const { name: cluster, file, revision, spec, fileError, error, poll, isMine } = state;
-  if (spec !== undefined && spec !== before?.spec)
+  const nodes = spec?.nodes.map(({ name }) => name).join(', ');
+  if (spec?.running !== undefined && nodes !== before?.spec?.nodes.map(({ name }) => name).join(', '))
+    log.info({ event: 'nodes-found', cluster, nodes: spec.nodes.length }, `Watching ${nodes}.`);
+  if (spec !== undefined && spec.running === undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
 
   if (fileError !== undefined && fileError.message !== before?.fileError?.message) {

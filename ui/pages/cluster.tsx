@@ -22,10 +22,13 @@ const TABS = {
   protection: 'Backups and certificates',
 };
 
+const TABS_WITHOUT_FILE = { '': TABS[''], protection: 'Certificates' };
+
 export function ClusterPage({ summary, route }: ClusterProps) {
-  const { name, count, lostQuorum, run, observedAt, isElsewhere } = summary;
+  const { name, hasFile, count, lostQuorum, run, observedAt, isElsewhere } = summary;
   const [tab = '', id] = route;
-  if (tab === 'nodes' && id !== undefined) return <NodePage key={id} cluster={name} route={route.slice(1)} />;
+  if (tab === 'nodes' && id !== undefined)
+    return <NodePage key={id} cluster={name} hasFile={hasFile} route={route.slice(1)} />;
 
   return (
     <>
@@ -45,7 +48,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
           )}
         </span>
       </header>
-      <ClusterTabs cluster={name} tab={tab} />
+      <ClusterTabs cluster={name} hasFile={hasFile} tab={tab} />
       {run !== undefined && tab !== 'runs' && (
         <a class="running" href={clusterLink(name, 'runs', run.id)}>
           <Mark tone={run.tone} />
@@ -63,14 +66,22 @@ export function ClusterPage({ summary, route }: ClusterProps) {
 }
 
 /** `ichor serve netboot` needs no key in the file, so a recorded boot brings its tab too. */
-function ClusterTabs({ cluster, tab }: { readonly cluster: string; readonly tab: string }) {
+function ClusterTabs({
+  cluster,
+  hasFile,
+  tab,
+}: {
+  readonly cluster: string;
+  readonly hasFile: boolean;
+  readonly tab: string;
+}) {
   const { data } = useLive<BootsView>(pathOf('clusters', cluster, 'boots'), 15_000);
   const hasBoots = tab === 'boots' || (data !== undefined && (data.isInFile || data.lanes.length > 0));
 
   return (
     <Tabs
       label="Cluster"
-      tabs={Object.entries(TABS)
+      tabs={Object.entries(hasFile ? TABS : TABS_WITHOUT_FILE)
         .filter(([key]) => key !== 'boots' || hasBoots)
         .map(([key, label]) => [label, clusterLink(cluster, key), key === tab])}
     />
@@ -89,7 +100,7 @@ function Body({ summary, route: [tab, id] }: ClusterProps) {
     case 'boots':
       return <BootsPage cluster={name} />;
     case 'protection':
-      return <ProtectionPage cluster={name} />;
+      return <ProtectionPage cluster={name} hasFile={summary.hasFile} />;
     default:
       return <Empty text="There is no such page." />;
   }

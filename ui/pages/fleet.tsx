@@ -85,7 +85,15 @@ export function FleetPage({ fleet: { clusters, notes } }: { readonly fleet: Flee
             `${sum(({ nodes }) => nodes.good).toLocaleString('en')} of ${allNodes.toLocaleString('en')}`,
             `${down} down${unobserved === 0 ? '' : `, ${unobserved.toLocaleString('en')} not observed`}`,
           ],
-          ['Changes pending', sum(({ plan }) => plan?.tone === 'warning'), 'clusters that differ from their file'],
+          ...(clusters.some(({ hasFile }) => hasFile)
+            ? [
+                [
+                  'Changes pending',
+                  sum(({ plan }) => plan?.tone === 'warning'),
+                  'clusters that differ from their file',
+                ] as const,
+              ]
+            : []),
           ['Runs', sum(({ run }) => run !== undefined), 'in progress'],
         ]}
       />

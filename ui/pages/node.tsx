@@ -9,7 +9,13 @@ import { Config, Logs } from './node-texts.tsx';
 import { UsageFigures } from '../parts/usage.tsx';
 import { decimalSize } from '../../src/base/byte-size.ts';
 
-export function NodePage({ cluster, route }: { readonly cluster: string; readonly route: readonly string[] }) {
+interface NodeProps {
+  readonly cluster: string;
+  readonly hasFile: boolean;
+  readonly route: readonly string[];
+}
+
+export function NodePage({ cluster, hasFile, route }: NodeProps) {
   const [name = '', tab, log] = route;
   const path = pathOf('clusters', cluster, 'nodes', name);
   const link = clusterLink(cluster, 'nodes', name);
@@ -34,7 +40,7 @@ export function NodePage({ cluster, route }: { readonly cluster: string; readonl
         tabs={[
           ['Machine', link, tab === undefined],
           ['Logs', `${link}/logs`, tab === 'logs'],
-          ['Config', `${link}/config`, tab === 'config'],
+          ...(hasFile ? [['Config', `${link}/config`, tab === 'config'] as const] : []),
         ]}
       />
       {tab === 'logs' ? (

@@ -41,17 +41,17 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
 }
 
 function Tiles({ summary, cluster }: { readonly summary: ClusterSummary; readonly cluster: ClusterView }) {
-  const { name, plan, talos, kubernetes, backupAt, backupSchedule } = summary;
+  const { hasFile, talos, kubernetes } = summary;
   const { api, endpoint, vip, etcd } = cluster;
 
   return (
     <Figures
       figures={[
-        ['Talos', talos.join(', ') || '-', <Version of="talos" running={talos} cluster={cluster} />],
+        ['Talos', talos.join(', ') || '-', <Version of="talos" running={talos} cluster={cluster} hasFile={hasFile} />],
         [
           'Kubernetes',
           kubernetes.join(', ') || '-',
-          <Version of="kubernetes" running={kubernetes} cluster={cluster} />,
+          <Version of="kubernetes" running={kubernetes} cluster={cluster} hasFile={hasFile} />,
         ],
         [
           'Kubernetes API',
@@ -61,45 +61,58 @@ function Tiles({ summary, cluster }: { readonly summary: ClusterSummary; readonl
           vip === undefined ? endpoint : `VIP ${vip.address} on ${vip.holders.join(' and ') || 'no node'}`,
         ],
         ['etcd', <span class={etcd.tone === 'bad' ? 'failure' : undefined}>{etcd.word}</span>, etcd.detail],
-        [
-          'Changes',
-          plan === undefined
-            ? 'unknown'
-            : plan.tone === 'good'
-              ? 'none'
-              : plan.tone === 'warning'
-                ? 'pending'
-                : 'none known',
-          <a class="link" href={clusterLink(name, 'plan')}>
-            {plan?.word}
-          </a>,
-        ],
-        [
-          'Last etcd backup',
-          backupAt === undefined ? 'none known' : <RelativeTime at={backupAt} />,
-          <a href={clusterLink(name, 'protection')}>
-            <p class={backupSchedule?.tone === 'warning' ? 'caution' : 'link'}>{backupSchedule?.word}</p>
-            <p>holds no volume data</p>
-          </a>,
-        ],
+        ...(hasFile ? tilesOfFile(summary) : []),
       ]}
     />
   );
+}
+
+function tilesOfFile({
+  name,
+  plan,
+  backupAt,
+  backupSchedule,
+}: ClusterSummary): Parameters<typeof Figures>[0]['figures'] {
+  return [
+    [
+      'Changes',
+      plan === undefined
+        ? 'unknown'
+        : plan.tone === 'good'
+          ? 'none'
+          : plan.tone === 'warning'
+            ? 'pending'
+            : 'none known',
+      <a class="link" href={clusterLink(name, 'plan')}>
+        {plan?.word}
+      </a>,
+    ],
+    [
+      'Last etcd backup',
+      backupAt === undefined ? 'none known' : <RelativeTime at={backupAt} />,
+      <a href={clusterLink(name, 'protection')}>
+        <p class={backupSchedule?.tone === 'warning' ? 'caution' : 'link'}>{backupSchedule?.word}</p>
+        <p>holds no volume data</p>
+      </a>,
+    ],
+  ];
 }
 
 interface VersionProps {
   readonly of: 'talos' | 'kubernetes';
   readonly running: readonly string[];
   readonly cluster: ClusterView;
+  readonly hasFile: boolean;
 }
 
-function Version({ of, running, cluster }: VersionProps) {
+function Version({ of, running, cluster, hasFile }: VersionProps) {
   const wanted = cluster[of];
+  const isAsInFile = running.length > 0 && running.every((one) => one === wanted);
   const { newer, isUntested } = cluster.updates.find((one) => one.name === of && one.newer !== undefined) ?? {};
 
   return (
     <>
-      {running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`}
+      {hasFile && (isAsInFile ? 'as in the file' : `the file specifies ${wanted}`)}
       {newer !== undefined && (
         <p class="newer">{isUntested ? `${newer} is out, not tested` : `${newer} is available`}</p>
       )}

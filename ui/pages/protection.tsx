@@ -7,31 +7,33 @@ import { pathOf } from '../route.ts';
 import { dateTime } from '../words.ts';
 import { decimalSize } from '../../src/base/byte-size.ts';
 
-export function ProtectionPage({ cluster }: { readonly cluster: string }) {
+export function ProtectionPage({ cluster, hasFile }: { readonly cluster: string; readonly hasFile: boolean }) {
   return (
     <Loaded live={useLive<ProtectionView>(pathOf('clusters', cluster, 'protection'), 5_000)}>
       {({ notes, backups, volumes, certificates, place }) => (
         <>
           <Notes notes={notes} />
-          <Table
-            title="Backups"
-            items={backups}
-            aside={<span class="dim mono wide">{place}</span>}
-            columns={[
-              ['Taken', ({ takenAt }) => dateTime(takenAt), 'tight'],
-              ['Age', ({ takenAt }) => <RelativeTime at={takenAt} />, 'tight'],
-              ['Size', ({ sizeBytes }) => decimalSize(sizeBytes), 'tight'],
-              ['By', ({ source }) => source, 'tight wide'],
-              ['Location', ({ location }) => location, 'mono dim fill wide'],
-            ]}
-            textOf={({ source, location }) => `${source} ${location}`}
-            empty={
-              place === undefined
-                ? 'It is not known which backups there are.'
-                : 'There is no backup. `ichor backup` takes one.'
-            }
-          />
-          {volumes && (
+          {hasFile && (
+            <Table
+              title="Backups"
+              items={backups}
+              aside={<span class="dim mono wide">{place}</span>}
+              columns={[
+                ['Taken', ({ takenAt }) => dateTime(takenAt), 'tight'],
+                ['Age', ({ takenAt }) => <RelativeTime at={takenAt} />, 'tight'],
+                ['Size', ({ sizeBytes }) => decimalSize(sizeBytes), 'tight'],
+                ['By', ({ source }) => source, 'tight wide'],
+                ['Location', ({ location }) => location, 'mono dim fill wide'],
+              ]}
+              textOf={({ source, location }) => `${source} ${location}`}
+              empty={
+                place === undefined
+                  ? 'It is not known which backups there are.'
+                  : 'There is no backup. `ichor backup` takes one.'
+              }
+            />
+          )}
+          {hasFile && volumes && (
             <Table
               title="PVCs"
               items={volumes}

@@ -59,6 +59,7 @@ export class ClusterLoop {
     const isMine = deps.ownership === undefined;
     this.#state = {
       name: file.name,
+      accessFlags: file.surveyor?.accessFlags,
       ...this.#stateFromFile(),
       isMine,
       polls: 0,
@@ -184,13 +185,19 @@ export class ClusterLoop {
 
   async #pollNow(outer: AbortSignal): Promise<void> {
     const { environment, deadlineMs } = this.#deps;
-    const { good, name } = this.#file;
+    const { good, name, surveyor } = this.#file;
     const { clock } = environment;
-    if (good === undefined) return this.#updateState('looked', { polledAt: clock.now() });
+    const load =
+      good === undefined
+        ? surveyor && ((signal: AbortSignal) => surveyor.model(this.#state.poll, this.#reporter(signal)))
+        : async () => good;
+    if (load === undefined) return this.#updateState('looked', { polledAt: clock.now() });
 
     this.#opening = good;
     const bound = { clock, ms: deadlineMs, signal: outer, what: `the poll of ${name}` };
-    const result = await runWithTimeLimit(bound, async (signal) => (await this.#open(good, signal)).poll(signal)).then(
+    const result = await runWithTimeLimit(bound, async (signal) =>
+      (await this.#open(await load(signal), signal)).poll(signal),
+    ).then(
       (poll) => ({ poll, error: undefined }),
       (reason: unknown) => ({ error: troubleOf(reason), failedPolls: this.#state.failedPolls + 1 }),
     );
@@ -220,8 +227,8 @@ export class ClusterLoop {
     let live: WatchSession | undefined;
 
     try {
-      const bundle = this.#deps.bundle ?? (await openBundle({ ...host, signal }, good.spec));
-      live = new WatchSession({ host, cluster: good.spec, bundle, environment }, this.#memory);
+      const bundle = this.#deps.bundle ?? good.access?.bundle ?? (await openBundle({ ...host, signal }, good.spec));
+      live = new WatchSession({ host, cluster: good.spec, bundle, environment, ...good.access }, this.#memory);
       await live.open();
       signal.throwIfAborted();
     } catch (reason) {
@@ -285,15 +292,20 @@ export class ClusterLoop {
   }
 
   #hostOf({ host }: LoadedClusterFile, signal: AbortSignal): Host {
+    return { ...host, ...this.#reporter(signal) };
+  }
+
+  #reporter(signal: AbortSignal): Pick<Host, 'say' | 'onWarning' | 'signal'> {
     const { emit } = this.#deps;
     const note = (level: 'info' | 'warn', text: string): void =>
       emit({ kind: 'note', cluster: this.#file.name, level, text });
 
-    return { ...host, signal, say: (text) => note('info', text), onWarning: (text) => note('warn', text) };
+    return { signal, say: (text) => note('info', text), onWarning: (text) => note('warn', text) };
   }
 
   #stateFromFile(): Pick<ClusterState, 'file' | 'spec' | 'revision' | 'fileError'> {
-    const { file, good, revision, error } = this.#file;
+    const { file, good, revision, error, surveyor } = this.#file;
+    if (surveyor !== undefined) return { file, spec: this.#session?.of.spec, fileError: this.#openFailure?.error };
     if (this.#session === undefined || this.#openFailure === undefined || this.#openFailure.of !== good)
       return { file, spec: good?.spec, revision, fileError: error };
 

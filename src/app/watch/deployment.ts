@@ -9,8 +9,8 @@ export interface DeploymentOptions {
   readonly replicas: number;
   /** Arguments for `ichor watch`. */
   readonly words: readonly string[];
-  /** The cluster files come from the Secret `FILES_SECRET`, not from Git. */
-  readonly mountsFiles: boolean;
+  /** The Secret with the cluster files or the client configs. Undefined if the files come from Git. */
+  readonly filesSecret: string | undefined;
   /** Git is reached over SSH, with the key in the Secret `SSH_SECRET`. */
   readonly mountsSshKey: boolean;
   readonly hasTls: boolean;
@@ -21,6 +21,7 @@ export interface DeploymentOptions {
 /** The Secret whose keys become environment variables. */
 export const ENVIRONMENT_SECRET = 'ichor';
 export const FILES_SECRET = 'ichor-clusters';
+export const ACCESS_SECRET = 'ichor-access';
 export const SSH_SECRET = 'ichor-ssh';
 
 const NAME = 'ichor';
@@ -103,13 +104,13 @@ function rbacObjects(namespace: string): readonly Manifest[] {
 }
 
 function podOf(options: DeploymentOptions): object {
-  const { mountsFiles, mountsSshKey, volume } = options;
+  const { filesSecret, mountsSshKey, volume } = options;
   // The files are owned by root and the pod's group. ssh accepts a group-readable key if another user owns it.
   const secret = (secretName: string): object => ({ secret: { secretName, defaultMode: 0o440 } });
   const volumes = [
     { name: 'home', mountPath: HOME, source: { emptyDir: {} } },
     { name: 'tmp', mountPath: '/tmp', source: { emptyDir: {} } },
-    ...(mountsFiles ? [{ name: 'files', mountPath: FILES, source: secret(FILES_SECRET) }] : []),
+    ...(filesSecret === undefined ? [] : [{ name: 'files', mountPath: FILES, source: secret(filesSecret) }]),
     ...(mountsSshKey ? [{ name: 'ssh', mountPath: SSH, source: secret(SSH_SECRET) }] : []),
     ...(volume === undefined
       ? []
@@ -147,7 +148,7 @@ function podOf(options: DeploymentOptions): object {
 }
 
 function containerOf(options: DeploymentOptions): object {
-  const { namespace, image, words, mountsFiles, mountsSshKey, hasTls, volume } = options;
+  const { namespace, image, words, filesSecret, mountsSshKey, hasTls, volume } = options;
   const env = {
     HOME,
     ICHOR_STORE: `kubernetes:${storeNamespaceOf(namespace)}`,
@@ -162,7 +163,7 @@ function containerOf(options: DeploymentOptions): object {
     image,
     // The kubelet reads `$(NAME)` as a variable, and `$$` as `$`.
     args: ['watch', '--listen', `0.0.0.0:${PORT}`, ...words.map((word) => word.replaceAll('$', '$$$$'))],
-    workingDir: mountsFiles ? FILES : HOME,
+    workingDir: filesSecret === undefined ? HOME : FILES,
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     // The Secret is not marked optional, or the pod could start before the Secret exists and run without its key.
     envFrom: [{ secretRef: { name: ENVIRONMENT_SECRET } }],

@@ -10,11 +10,15 @@ import { clusterFilesIn, yamlFilesIn } from '../project/fleet.ts';
 import type { Host } from '../environment/host.ts';
 import type { SourceFiles } from './extension-points.ts';
 import { troubleOf, type Trouble } from './state.ts';
+import type { OpenedClusterContext } from './session.ts';
+import type { Surveyor } from './surveyor.ts';
 
 /** A successfully loaded cluster file. The object is reused until a file changes. */
 export interface LoadedClusterFile {
   readonly spec: Cluster;
   readonly host: Host;
+  /** Present for the model of a cluster without a file, which brings its own way in. */
+  readonly access?: Pick<OpenedClusterContext, 'bundle' | 'environment'>;
 }
 
 export interface WatchedFile {
@@ -25,6 +29,8 @@ export interface WatchedFile {
   readonly good: LoadedClusterFile | undefined;
   readonly revision: string | undefined;
   readonly error: Trouble | undefined;
+  /** Takes the place of `good` if `file` is a talosconfig. */
+  readonly surveyor?: Surveyor;
 }
 
 interface TrackedClusterFile extends WatchedFile {
@@ -133,7 +139,7 @@ function withStampsOf(holder: TrackedClusterFile, one: TrackedClusterFile): Read
 }
 
 /** Returns a string that changes whenever the file does. Follows symlinks, which ConfigMap volumes use. */
-function fileChangeStamp(path: string): string {
+export function fileChangeStamp(path: string): string {
   try {
     const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
     return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;

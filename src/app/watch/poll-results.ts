@@ -43,6 +43,8 @@ export function faultsOf(poll: PollResult, ...ids: readonly string[]): readonly 
 /** A bundle that is outdated makes every node look different, so nothing counts as drift then. */
 function driftResults(poll: PollResult): readonly HealthResult[] {
   const { observation, plan, evidence } = poll;
+  if (poll.spec.running !== undefined) return [];
+
   const unknown = { id: MATCHES_FILE, state: 'unknown', why: 'it was not compared with the file' } as const;
   if (outdatedSecrets(observation.bundle).length > 0) return [unknown];
 

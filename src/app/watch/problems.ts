@@ -16,6 +16,7 @@ import { remedyText } from '../../health/remedy.ts';
 import { gitopsNotInSync, syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
 import { whyHealthUnknown } from '../../health/overall.ts';
 import { capitalised } from '../../base/capitalised.ts';
+import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 
 /** The alerts that a poll can raise. Actors add their own. */
 export const PROBLEMS = {
@@ -58,13 +59,20 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
       ? []
       : problemsIn(result, shellWord(file), isRollingOut(state)).map((problem) => ({
           ...problem,
-          fix: problem.fix && withClusterNamed(problem.fix, file),
+          fix: problem.fix && fixFor(state, result, problem.fix),
         }));
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
 
   return [...own, ...seen, ...reported];
+}
+
+/** Makes the commands of a fix act on this cluster. Without a cluster file, it also says how to get one if a command needs it. */
+function fixFor({ file, accessFlags }: ClusterState, { observation }: PollResult, fix: string): string {
+  if (accessFlags === undefined) return withClusterNamed(fix, file);
+
+  return [withAccessFlags(fix, accessFlags), importHint([fix], accessFlags, observation.nodes) ?? []].flat().join(' ');
 }
 
 export function isUnreachable({ observation }: PollResult): boolean {
@@ -77,7 +85,7 @@ function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
 
 function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly Problem[] {
   const { spec, observation } = result;
-  const fix = `ichor doctor --file ${file}`;
+  const fix = `ichor doctor ${spec.running?.flags.map(shellWord).join(' ') ?? `--file ${file}`}`;
   const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(result, node));
   const ofMachines: readonly PollProblem[] = isUnreachable(result)
     ? [

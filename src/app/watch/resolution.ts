@@ -1,5 +1,5 @@
 /** Says when an alert ends: when its result is good, or its subject is gone. */
-import type { HealthResult } from '../../health/results.ts';
+import { isClear, type HealthResult } from '../../health/results.ts';
 import { isDisrupted } from './disruptions.ts';
 import { isUnreachable } from './problems.ts';
 import type { ClusterState, Problem } from './state.ts';
@@ -32,7 +32,7 @@ export function canResolveProblem({ poll, reports, polledAt }: ClusterState, pro
       ? result.id === subject
       : result.id === (RESULT_IDS[name] ?? cause) && isAbout(result, problem);
 
-  return resultsOfPoll(poll).every((result) => !isOwn(result) || result.state === 'good');
+  return resultsOfPoll(poll).every((result) => !isOwn(result) || isClear(result));
 }
 
 /** A result without a node or a subject holds for all of them. */

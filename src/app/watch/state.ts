@@ -19,6 +19,8 @@ export interface ClusterState {
   /** The cluster's name, or the file's path if the file has never loaded. */
   readonly name: string;
   readonly file: string;
+  /** Present if `file` is a talosconfig: the flags that give a command access to the cluster. */
+  readonly accessFlags?: readonly string[];
   /** The last spec that loaded without errors. */
   readonly spec?: Cluster;
   /** The commit that `spec` was loaded from. */

@@ -13,7 +13,8 @@ import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './s
 
 export interface WatchOptions {
   readonly environment: Environment;
-  readonly source: FileSource;
+  /** The cluster files, or the one cluster of a talosconfig. */
+  readonly source: FileSource | WatchedFile;
   /** The delay between the end of a poll and the start of the next. */
   readonly intervalMs: number;
   /** The timeout for one poll, and for one read of the source. */
@@ -33,7 +34,7 @@ export function localFiles(host: Host, paths: readonly string[]): FileSource {
 const DEADLINE_MS = 5 * 60_000;
 
 export class Watch {
-  readonly #deps: LoopDeps & { readonly host: Host; readonly source: FileSource };
+  readonly #deps: LoopDeps & { readonly host: Host; readonly source: FileSource | undefined };
   readonly #files = new FileFollower();
   readonly #sleep = new InterruptibleSleep();
   readonly #listeners = new Set<(event: WatchEvent) => void>();
@@ -46,7 +47,18 @@ export class Watch {
   private constructor(host: Host, options: WatchOptions) {
     const { source, environment, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
     const emit = (event: WatchEvent): void => this.#emit(event);
-    this.#deps = { host, source, environment, intervalMs, deadlineMs, ownership, actors, emit, bundle };
+    this.#watchedFiles = 'read' in source ? [] : [source];
+    this.#deps = {
+      host,
+      source: 'read' in source ? source : undefined,
+      environment,
+      intervalMs,
+      deadlineMs,
+      ownership,
+      actors,
+      emit,
+      bundle,
+    };
     this.#lastRoundAt = monotonic(environment.clock);
   }
 
@@ -55,7 +67,7 @@ export class Watch {
     const watch = new Watch(host, options);
     const { found, error } = await watch.#read();
     const { code = 'not-found', message = 'there is no cluster file to watch', hint, where } = found[0]?.error ?? {};
-    if (found.every(({ good }) => good === undefined))
+    if (found.every(({ good, surveyor }) => good === undefined && surveyor === undefined))
       throw new IchorError(code, message, {
         where,
         hint: hint ?? 'Specify a cluster file, or a folder of cluster files.',
@@ -125,7 +137,7 @@ export class Watch {
 
       while (!host.signal.aborted) {
         this.#reconcileLoops();
-        this.#deps.source.keep?.(
+        this.#deps.source?.keep?.(
           new Set([...this.#loops.values(), ...this.#runningLoops.keys()].flatMap((loop) => loop.folders())),
         );
         this.#lastRoundAt = monotonic(environment.clock);
@@ -135,12 +147,14 @@ export class Watch {
     } finally {
       for (const loop of this.#loops.values()) loop.stop(host.signal.reason);
       await Promise.all(this.#runningLoops.values());
-      this.#deps.source.close?.();
+      this.#deps.source?.close?.();
     }
   }
 
-  #read(): Promise<{ readonly found: readonly WatchedFile[]; readonly error: Trouble | undefined }> {
+  async #read(): Promise<{ readonly found: readonly WatchedFile[]; readonly error: Trouble | undefined }> {
     const { host, source, environment, deadlineMs } = this.#deps;
+    if (source === undefined) return { found: this.#watchedFiles, error: undefined };
+
     const bound = { clock: environment.clock, ms: deadlineMs, signal: host.signal, what: 'reading the files' };
     return runWithTimeLimit(bound, async (signal) => {
       const given = await source.read(signal);

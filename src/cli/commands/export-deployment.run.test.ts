@@ -89,3 +89,26 @@ test.skipIf(!hasSystemd)('systemd accepts the unit, even with special characters
   expect(stdout).toContain('watch --interval 60 "a b%%n$$c.yaml"');
   expect([verdict.status, verdict.stderr]).toEqual([0, '']);
 });
+
+test('with --talosconfig the pods mount the client configs, and need no key', async () => {
+  const words = ['--', '--talosconfig', '/home/kim/reader', '--kubeconfig=../kube.yaml', '--heartbeat', 'env:PING'];
+  const { stdout } = await folder.run(['export', 'deployment', ...IMAGE, ...words]);
+  const { containers, volumes } = (await objectsOf(...words)).Deployment.spec.template.spec;
+
+  expect(containers[0].args.slice(3, 6)).toEqual(['--talosconfig', 'talosconfig', '--kubeconfig=kubeconfig']);
+  expect(volumes).toContainEqual({ name: 'files', secret: { secretName: 'ichor-access', defaultMode: 0o440 } });
+  expect(stdout).toMatch(/ichor-access --from-file '?talosconfig=\/home\/kim\/reader'? --from-file '?kubeconfig=/);
+  expect(stdout).not.toContain('SOPS');
+});
+
+test.each([
+  ['--talosconfig reader --apply', 'cannot be combined with --talosconfig'],
+  ['--talosconfig reader cluster.yaml', 'takes the place of the cluster file'],
+  ['--kubeconfig reader', 'no effect without --talosconfig'],
+  ['--test-alert', 'exits at once'],
+  ['--heartbeat https://ping.example/5f0c', 'is a secret'],
+])('a service with %s is refused', async (words, reason) => {
+  const { code, stderr } = await folder.run(['export', 'deployment', ...IMAGE, '--', ...words.split(' ')]);
+
+  expect([code, stderr]).toEqual([1, expect.stringContaining(reason)]);
+});

@@ -1,5 +1,6 @@
 import { userInfo } from 'node:os';
 import {
+  ACCESS_SECRET,
   deploymentObjects,
   ENVIRONMENT_SECRET,
   FILES_SECRET,
@@ -15,6 +16,11 @@ import { renderWatchUnit } from '../terminal/service-recipe.ts';
 import type { ExportDeploymentFlags } from './export-deployment.ts';
 import { watchCommand } from './watch.ts';
 import { ownCommand } from '../../base/executable.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { openHeartbeat } from '../../server/alerts/heartbeat.ts';
+import { refuseAccessConflicts } from '../cluster/examined-cluster.ts';
+import { refuseFlagsOfFiles } from '../cluster/watched-cluster.ts';
 
 export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
   const given = validateWatchFlags(words);
@@ -23,6 +29,10 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     this,
     flagValues('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),
   );
+  for (const place of flagValues('heartbeat', words).filter((value) => !/^(env|file):(?!https?:)/.test(value)))
+    openHeartbeat(this, place);
+  refuseUnusable(flags, given, words);
+
   const { image, namespace = 'ichor', replicas = 2, volume } = flags;
   if (flags.for === 'systemd') return print(this, buildSystemdUnit(this, flags, words));
   if (image === undefined)
@@ -40,14 +50,66 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     namespace,
     replicas,
     volume,
-    words,
-    mountsFiles: !given.includes('git'),
+    words: withMountedConfigs(words),
+    filesSecret: given.includes('git') ? undefined : given.includes('talosconfig') ? ACCESS_SECRET : FILES_SECRET,
     mountsSshKey: flagValues('git', words).some((url) => /^(?:ssh:\/\/|[^/:]+:(?!\/\/))/.test(url)),
     hasTls: given.includes('tls-cert'),
   };
+  const header = given.includes('talosconfig') ? accessComment(namespace, words) : headerComment(deploymentOptions);
   const documents = deploymentObjects(deploymentOptions).map(kubernetesYaml);
 
-  return print(this, [headerComment(deploymentOptions), ...documents].join('---\n').trimEnd());
+  return print(this, [header, ...documents].join('---\n').trimEnd());
+}
+
+/** Refuses what would make the service exit at once, over and over. */
+function refuseUnusable({ volume }: ExportDeploymentFlags, given: readonly string[], words: readonly string[]): void {
+  const [talosconfig] = flagValues('talosconfig', words);
+  const dependent = Object.fromEntries(
+    ['context', 'endpoints', 'kubeconfig'].map((name) => [name, flagValues(name, words)[0]]),
+  );
+  const file = words.find(
+    (word, at) => /\.ya?ml$/.test(word) && !word.startsWith('--') && !words[at - 1]?.startsWith('--'),
+  );
+  refuseAccessConflicts({ ...dependent, talosconfig, file });
+  refuseFlagsOfFiles(given);
+
+  if (given.includes('test-alert'))
+    throw new IchorError('invalid-input', '--test-alert exits at once, so a service cannot run with it', {
+      hint: 'Remove --test-alert.',
+    });
+
+  if (talosconfig !== undefined && volume !== undefined)
+    throw new IchorError('invalid-input', '--volume holds backups, and `ichor watch --talosconfig` takes none', {
+      hint: 'Remove --volume.',
+    });
+}
+
+/** The flags whose files are in the Secret `ACCESS_SECRET`, each under the name of its flag. */
+const CLIENT_CONFIGS = ['talosconfig', 'kubeconfig'];
+
+function withMountedConfigs(words: readonly string[]): readonly string[] {
+  return words.map((word, at) => {
+    const joined = CLIENT_CONFIGS.find((name) => word.startsWith(`--${name}=`));
+    if (joined !== undefined) return `--${joined}=${joined}`;
+
+    return CLIENT_CONFIGS.find((name) => words[at - 1] === `--${name}`) ?? word;
+  });
+}
+
+function accessComment(namespace: string, words: readonly string[]): string {
+  const create = `#   kubectl --namespace ${namespace} create secret generic`;
+  const files = CLIENT_CONFIGS.flatMap((name) =>
+    flagValues(name, words).map((path) => `--from-file ${shellWord(visibleText(`${name}=${path}`))}`),
+  );
+
+  return [
+    '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this to another cluster than the watched one, and create:',
+    '# - their environment: the URLs of the webhooks and the heartbeat, if any',
+    `${create} ${ENVIRONMENT_SECRET} --from-env-file ichor.env`,
+    '# - the client configs, which must refer to no other file',
+    `${create} ${ACCESS_SECRET} ${files.join(' ')}`,
+    '',
+  ].join('\n');
 }
 
 function buildSystemdUnit(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
@@ -94,13 +156,13 @@ function flagValues(flag: string, words: readonly string[]): readonly string[] {
   );
 }
 
-function headerComment({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentOptions): string {
+function headerComment({ namespace, filesSecret, mountsSshKey, volume }: DeploymentOptions): string {
   const create = `#   kubectl --namespace ${namespace} create secret generic`;
   return [
     '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this, and create:',
     '# - their environment: SOPS_AGE_KEY, and any logins for Git, S3 and webhooks',
     `${create} ${ENVIRONMENT_SECRET} --from-env-file ichor.env`,
-    ...(mountsFiles
+    ...(filesSecret !== undefined
       ? ['# - the cluster files and their secrets', `${create} ${FILES_SECRET} --from-file DIRECTORY`]
       : []),
     ...(mountsSshKey

@@ -4,14 +4,16 @@ import type { IchorContext } from '../context.ts';
 import { listenAddress } from '../listen.ts';
 import { print, say } from '../output.ts';
 import { serveView } from '../serve-view.ts';
-import { openEnvironment } from '../world.ts';
+import { openWatchedAccess } from '../cluster/watched-cluster.ts';
 import type { UiFlags } from './ui.ts';
 import { unredacted } from '../unredacted-output.ts';
 
 export async function runUi(this: IchorContext, flags: UiFlags, ...paths: string[]): Promise<void> {
+  const files = [flags.file ?? [], paths].flat();
+  const { environment, running } = await openWatchedAccess(this, flags, files);
   const { link, watch, ended } = await serveView(this, flags, listenAddress(flags.listen), {
-    environment: openEnvironment(this, flags),
-    source: localFiles(this, [flags.file ?? [], paths].flat()),
+    environment,
+    source: running ?? localFiles(this, files),
     intervalMs: flags.interval * 1000,
   });
   watch.subscribe((event) => {

@@ -3,11 +3,11 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, worldFlag, type FileFlags, type WorldFlags } from '../flags.ts';
+import { accessFlags, fileFlag, worldFlag, type AccessFlags, type FileFlags, type WorldFlags } from '../flags.ts';
 import { viewFlags, type ViewFlags } from '../view-flags.ts';
 import { parseInterval } from './status.ts';
 
-export interface UiFlags extends ViewFlags, FileFlags, Pick<WorldFlags, 'world'> {
+export interface UiFlags extends ViewFlags, FileFlags, AccessFlags, Pick<WorldFlags, 'world'> {
   readonly listen: string;
   readonly interval: number;
 }
@@ -17,6 +17,7 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
+      ...accessFlags,
       listen: {
         kind: 'parsed',
         parse: String,
@@ -47,6 +48,7 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.ui,
     'It prints a link with a token, and serves until it is stopped. The view is read-only. It updates when a file changes or another command runs.',
+    'With --talosconfig it needs no cluster file and no key.',
     'On a non-loopback address, the view needs TLS, or --insecure-http.',
   ),
 });

@@ -13,9 +13,9 @@ import type { UnattendedFlags } from './watch-apply.ts';
 /** Calls `Watch.open` with the file source (local or Git) and the background tasks that the flags select. */
 export async function openWatch(
   host: Host,
-  flags: UnattendedFlags & { readonly webhook?: readonly string[] },
+  flags: UnattendedFlags & { readonly webhook?: readonly string[]; readonly heartbeat?: string },
   paths: readonly string[],
-  options: Omit<WatchOptions, 'source'>,
+  options: Omit<WatchOptions, 'source'> & Partial<Pick<WatchOptions, 'source'>>,
 ): Promise<Watch> {
   refuseIneffectiveFlags(flags);
   const confinement = {
@@ -23,8 +23,8 @@ export async function openWatch(
     paths: (flags.allowPath ?? []).map((path) => resolve(host.cwd, path)),
   };
 
-  // Files in Git must not be able to read the webhooks' environment variables, since a webhook's URL is often a secret.
-  const hidden = (flags.webhook ?? []).map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
+  // Files in Git must not be able to read the environment variables of webhooks and the heartbeat, since their URLs are secrets.
+  const hidden = [flags.webhook ?? [], flags.heartbeat ?? []].flat().map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
   const env = Object.fromEntries(Object.entries(host.env).filter(([name]) => !hidden.includes(name)));
   const { stateFolder } = options.environment;
   const branch =
@@ -37,7 +37,7 @@ export async function openWatch(
   const applier = flags.apply ? [createApplier({ order, branch, attempt, states: () => watch?.states() ?? [] })] : [];
 
   try {
-    const source = branch ?? localFiles(host, paths);
+    const source = options.source ?? branch ?? localFiles(host, paths);
     watch = await Watch.open(host, { ...options, source, actors: [...(options.actors ?? []), ...applier] });
     refuseUnknownNames(order, watch.states());
     return watch;

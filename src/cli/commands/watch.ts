@@ -3,16 +3,18 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { worldFlag, type WorldFlags } from '../flags.ts';
+import { accessFlags, worldFlag, type AccessFlags, type WorldFlags } from '../flags.ts';
 import { viewFlags, type ViewFlags } from '../view-flags.ts';
 import { parseInterval } from './status.ts';
 import { unattendedFlags, type UnattendedFlags } from './watch-apply.ts';
 
-export interface WatchFlags extends Pick<WorldFlags, 'world'>, UnattendedFlags, ViewFlags {
+export interface WatchFlags extends Pick<WorldFlags, 'world'>, AccessFlags, UnattendedFlags, ViewFlags {
   readonly listen: string;
   readonly interval: number;
   readonly timeout: number;
   readonly webhook?: readonly string[];
+  readonly heartbeat?: string;
+  readonly testAlert: boolean;
   readonly alertAfter: number;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
@@ -21,6 +23,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
   loader: async () => (await import('./watch.run.ts')).runWatch,
   parameters: {
     flags: {
+      ...accessFlags,
       listen: {
         kind: 'parsed',
         parse: String,
@@ -50,6 +53,20 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
         variadic: true,
         placeholder: 'KIND=PLACE',
       },
+      heartbeat: {
+        kind: 'parsed',
+        parse: String,
+        brief:
+          'Request the URL in env:NAME or file:PATH after each successful poll, unless an alert cannot be delivered',
+        optional: true,
+        placeholder: 'PLACE',
+      },
+      testAlert: {
+        kind: 'boolean',
+        brief: 'Send a test alert to every webhook, and exit',
+        default: false,
+        withNegated: false,
+      },
       alertAfter: {
         kind: 'parsed',
         parse: (text) => (text === '0' ? 0 : parseInterval(text)),
@@ -74,6 +91,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.watch,
     'It observes health, drift, certificates and backups, takes the scheduled backups, and reads changed files again.',
+    'With --talosconfig it needs no cluster file and no key, and reports no drift and takes no backups.',
     'It logs one JSON object per line to standard output, and exits with code 0 when it is stopped.',
   ),
 });

@@ -116,7 +116,7 @@ export function renderWatchUnit({ command, folder, user, variables }: WatchUnitO
   const quoted = (text: string): string => `"${escapeSpecifiers(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
 
   return `# Save as /etc/systemd/system/ichor-watch.service, then: systemctl enable --now ichor-watch
-# Secrets, such as SOPS_AGE_KEY, go into /etc/ichor/watch.env, with mode 0600.
+# Secrets, such as ${command.some((word) => word.startsWith('--talosconfig')) ? 'the URL of a webhook' : 'SOPS_AGE_KEY'}, go into /etc/ichor/watch.env, with mode 0600.
 [Unit]
 Description=Ichor watches Talos clusters
 Wants=network-online.target time-sync.target

@@ -6,8 +6,14 @@ import { ClusterAlerts, type AlertOptions } from './cluster-alerts.ts';
 
 type AlertSource = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
 
-/** Returns a function that stops alerting. */
-export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Promise<void> {
+export interface Alerting {
+  /** False while an alert waits for a webhook that has failed. */
+  isDelivering(): boolean;
+  /** Stops alerting. */
+  end(): Promise<void>;
+}
+
+export function raiseAlerts(watch: AlertSource, options: AlertOptions): Alerting {
   const alertsByCluster = new Map<string, ClusterAlerts>();
   const running = new Map<ClusterAlerts, string>();
   const open = (name: string): ClusterAlerts => {
@@ -36,10 +42,13 @@ export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Pr
     else known?.stop();
   });
 
-  return async () => {
-    unsubscribe();
-    for (const alerts of running.keys()) alerts.stop();
-    await Promise.all([...running.keys()].map(({ ended }) => ended));
+  return {
+    isDelivering: () => running.keys().every((alerts) => alerts.isDelivering),
+    async end() {
+      unsubscribe();
+      for (const alerts of running.keys()) alerts.stop();
+      await Promise.all([...running.keys()].map(({ ended }) => ended));
+    },
   };
 }
 

@@ -38,6 +38,8 @@ export class ClusterAlerts {
   #isRemoved = false;
   /** Pending "applied" notifications, per webhook. */
   readonly #applied = new Map<Webhook, AppliedRevision>();
+  /** The webhooks that have something to get, and whose last request has failed. */
+  readonly #failing = new Set<Webhook>();
   #apply: ClusterState['apply'];
   /** Resolves after `stop`, or once a removed cluster's last notifications are sent. */
   readonly ended: Promise<unknown>;
@@ -52,6 +54,10 @@ export class ClusterAlerts {
     this.ended = this.#loaded.then((delivered) =>
       Promise.all(options.webhooks.map((webhook, index) => this.#deliver(webhook, delivered[index] ?? new Map()))),
     );
+  }
+
+  get isDelivering(): boolean {
+    return this.#failing.size === 0;
   }
 
   update(state: ClusterState, problems: readonly Problem[]): void {
@@ -111,6 +117,7 @@ export class ClusterAlerts {
       const resendInMs =
         webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - monotonic(clock) : Infinity;
       if (!isChange && resendInMs > 0) {
+        this.#failing.delete(webhook);
         if (isRemoved) return;
         await sleeper.wait(clock, Math.min(resendInMs, MAX_RETRY_MS), signal);
         continue;
@@ -127,6 +134,7 @@ export class ClusterAlerts {
       });
       onAttempt(webhook.name, refusal === undefined);
       if (refusal === undefined) {
+        this.#failing.delete(webhook);
         [delivered, sentAt, failures] = [firing, monotonic(clock), 0];
         if (this.#applied.get(webhook) === applied) this.#applied.delete(webhook);
         if (isChange) await this.#save(webhook, delivered);
@@ -138,6 +146,7 @@ export class ClusterAlerts {
       const requestedDelayMs = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
       const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, maxDelayMs), requestedDelayMs);
       failures += 1;
+      this.#failing.add(webhook);
       const logFields = { event: 'webhook-failed', cluster, webhook: webhook.name, retryInMs };
       log.warn(logFields, `The ${webhook.name} webhook failed: ${refusal.why}.`);
       await sleep(clock, retryInMs, signal).catch(() => undefined);

@@ -124,10 +124,13 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_plan_steps: pollMetric(
     'Steps that `ichor apply` would run now, or in a maintenance window.',
     ['when'],
-    ({ plan }) => [
-      [plan.steps.length, { when: 'now' }],
-      [plan.held?.length ?? 0, { when: 'window' }],
-    ],
+    ({ plan, spec }) =>
+      spec.running
+        ? []
+        : [
+            [plan.steps.length, { when: 'now' }],
+            [plan.held?.length ?? 0, { when: 'window' }],
+          ],
   ),
   ichor_node_info: pollMetric(
     'Always 1; the labels show the running versions.',
@@ -146,10 +149,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     '1 while a run or an announced reboot has taken the node out of service.',
     ({ node }, result) => isPlannedOutage(result, node),
   ),
-  ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
+  ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan, spec }) => {
     const drift = driftOf(plan);
     return observation.nodes.map(({ node, reached }) => [
-      reached.kind === 'secure' ? drift.has(node) : undefined,
+      reached.kind === 'secure' && !spec.running ? drift.has(node) : undefined,
       { node },
     ]);
   }),

@@ -38,6 +38,8 @@ import { updatesView } from './updates-view.ts';
 import { ViewHistory } from './history.ts';
 import { nodesToQueryForLoad, podsView, usageView } from './usage-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { resultsOf } from '../../health/judge.ts';
+import { notPermittedIn } from '../../health/overall.ts';
 
 export interface ViewSources extends Pick<Host, 'redactor'> {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'poll' | 'sourceError' | 'subscribe'>;
@@ -149,6 +151,7 @@ export class ViewApi {
 
   async plan(name: string): Promise<model.PlanView> {
     const { state, poll, opened } = await this.#requirePoll(name);
+    requireFile(poll, 'plan');
     const planned = planView(poll, opened.bundle);
     const view = state.fileError === undefined ? planned : withInvalidFile(planned);
 
@@ -173,9 +176,12 @@ export class ViewApi {
         examine(host, opened, opened.bundle),
       );
 
-      return doctorView(opened.environment.clock.now(), poll, diagnose(evidence), [
+      const causes = diagnose(evidence);
+
+      return doctorView(opened.environment.clock.now(), poll, causes, [
         ...evidence.unread,
-        ...notExamined(evidence.sources),
+        ...notPermittedIn(resultsOf({ evidence, causes })),
+        ...notExamined(evidence.sources, evidence.accessFlags === undefined),
       ]);
     });
   }
@@ -213,6 +219,7 @@ export class ViewApi {
 
   async config(name: string, node: string): Promise<model.ConfigView> {
     const { opened, poll } = await this.#requirePoll(name);
+    requireFile(poll, 'rendered config');
     const { facts } = requireObservedNode(poll, node);
     const known = this.#configs(poll.spec);
     const spec = poll.spec.nodes.find((one) => one.name === node);
@@ -300,6 +307,11 @@ export class ViewApi {
 /** Strips all observed data from the state. */
 function withoutObservation(state: ClusterState): ClusterState {
   return { ...state, poll: undefined, error: undefined, reports: {}, apply: undefined };
+}
+
+function requireFile({ spec }: PollResult, what: string): void {
+  if (spec.running !== undefined)
+    throw new IchorError('not-found', `${spec.name} is watched without a cluster file, so it has no ${what}`);
 }
 
 function requireObservedNode({ observation, spec }: PollResult, node: string): NodeObservation {

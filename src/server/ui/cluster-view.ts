@@ -37,6 +37,8 @@ import type { ClaimEvidence } from '../../health/gather/volume-backups.ts';
 import { isNewer } from '../../health/newer-versions.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
 import { hasVolumeBackup } from '../../spec/volume-backup.ts';
+import { notPermittedIn } from '../../health/overall.ts';
+import { ONLY_FOR_ADMIN } from '../../health/without-file/admin-rules.ts';
 
 function healthViewInput({ spec, observation, conditions, causes, results, run }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes, results, run };
@@ -166,6 +168,12 @@ function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout']
     : { commit, word: 'watched', tone: 'idle', message: `The cluster is compared with commit ${commit}.` };
 }
 
+/** What the credentials of a cluster without a file do not show. */
+function notCheckedNotes({ spec, results }: PollResult): readonly Note[] {
+  const gaps = [spec.running?.isReader ? ONLY_FOR_ADMIN : [], notPermittedIn(results)].flat();
+  return gaps.map((gap) => ({ tone: 'idle', text: `Not checked: ${gap}.` }));
+}
+
 const BRING_UP: Note = { tone: 'busy', text: 'A run is bringing the cluster up. It reports what goes wrong.' };
 
 function notesOf(state: ClusterState): readonly Note[] {
@@ -184,7 +192,8 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
     [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
   const health = result && healthOf(healthViewInput(result));
-  const schedule = result && scheduleOf(result);
+  const hasFile = state.accessFlags === undefined;
+  const schedule = result && hasFile ? scheduleOf(result) : undefined;
   const lostQuorum = result && errorBadge(state) === undefined ? quorumLine(result.causes) : undefined;
   const { word, tone } =
     errorBadge(state) ??
@@ -194,13 +203,14 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   return {
     name,
     file,
+    hasFile,
     word,
     tone,
     count: health?.count ?? counted(nodes.length, 'node'),
     nodes: { good: having('good'), warning: having('warning'), bad: having('bad'), idle: having('idle') },
     talos: versions('talos'),
     kubernetes: versions('kubernetes'),
-    plan: result && (state.fileError === undefined ? planBadge(result) : INVALID_FILE),
+    plan: result && hasFile ? (state.fileError === undefined ? planBadge(result) : INVALID_FILE) : undefined,
     rollout: rolloutOf(state),
     lostQuorum,
     cause: lostQuorum ?? headlineCause(state),
@@ -221,8 +231,8 @@ function headlineCause(state: ClusterState): string | undefined {
 }
 
 /** Overrides the health badge after an error, so that a stale observation does not look current. */
-function errorBadge({ spec, error }: ClusterState): Badge | undefined {
-  if (spec === undefined) return INVALID_FILE;
+function errorBadge({ spec, error, accessFlags }: ClusterState): Badge | undefined {
+  if (spec === undefined && accessFlags === undefined) return INVALID_FILE;
   return error === undefined ? undefined : { word: 'not observed', tone: 'bad' };
 }
 
@@ -269,7 +279,7 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
     etcd: etcdView(result),
     talos: spec.talos,
     kubernetes: spec.kubernetes,
-    notes: [...notesOf(state), ...growthNotes(result)],
+    notes: [...notesOf(state), ...growthNotes(result), ...notCheckedNotes(result)],
     updates,
     addons:
       answers && observation.platform?.kind !== 'unread'
@@ -408,8 +418,9 @@ export function protectionView(result: PollResult): ProtectionView {
         ? []
         : [{ tone: 'bad' as const, text: `The backups cannot be listed: ${backups.why}.` }]),
       ...causes.filter(({ rule }) => PROTECTION_RULES.has(rule)).map(causeNote),
-      { tone, text, hint },
-      ...(hasVolumeBackup(result.spec) ? [] : [NO_VOLUMES]),
+      ...(result.spec.running === undefined
+        ? [{ tone, text, hint }, ...(hasVolumeBackup(result.spec) ? [] : [NO_VOLUMES])]
+        : notCheckedNotes(result)),
       ...(away.length === 0
         ? []
         : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),

@@ -38,6 +38,8 @@ export interface FleetView {
 export interface ClusterSummary extends Badge {
   readonly name: string;
   readonly file: string;
+  /** False if `file` is a talosconfig. There is then no plan, no rendered config and no schedule of backups. */
+  readonly hasFile: boolean;
   /** `4 of 5 nodes ready` */
   readonly count: string;
   /** Says that etcd has no quorum, and how many nodes must return. */

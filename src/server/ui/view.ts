@@ -11,6 +11,7 @@ import { errorNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
 import { inWorld, withClusterNamed, withWorldNamed } from '../../app/views/cluster-commands.ts';
+import { withAccessFlags } from '../../health/without-file/commands.ts';
 
 /** The only static files that are served. tools/build-ui.ts puts them beside the program. */
 const FILES = {
@@ -85,10 +86,10 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
 
 /** Makes the commands in a text act on this cluster, and on its simulation if it is one. A text may also be just a command. */
 function commandNamer({ watch, environment: { simulated } }: ViewSources, cluster: string): (text: string) => string {
-  const file = watch.state(cluster)?.file;
+  const { file, accessFlags } = watch.state(cluster) ?? {};
 
   return (text) => {
-    const named = file === undefined ? text : withClusterNamed(text, file);
+    const named = file === undefined || accessFlags ? withAccessFlags(text, accessFlags) : withClusterNamed(text, file);
     const isCommand = /^ichor \S+ [^`\n]*[^`\n.]$/.test(named) && named.includes(file ?? '.yaml');
 
     return isCommand && simulated !== undefined ? inWorld(named, simulated) : withWorldNamed(named, simulated);
