@@ -44,6 +44,8 @@ function isUnanswered(reason: unknown): boolean {
 
 const ROUND_MS = 90_000;
 const POLL_MS = 1_000;
+/** A few pods are cheap to list, and usually done within seconds, so a whole second would add much to their test. */
+const QUICK_POLL = { ms: 250, forMs: 5_000, maxPods: 6 };
 
 /** Waits until every pod is done or has failed, or until the timeout. Returns the pods in the given order. */
 export async function runPods(
@@ -79,7 +81,8 @@ export async function awaitPods(
     const events = waitedMs >= stuckMs ? await objects.events() : undefined;
     if (events !== undefined && open.every((pod) => notRunResult(pod, events).kind === 'stuck')) return pods;
 
-    await sleep(clock, POLL_MS, signal);
+    const isQuick = pods.length <= QUICK_POLL.maxPods && waitedMs < QUICK_POLL.forMs;
+    await sleep(clock, isQuick ? QUICK_POLL.ms : POLL_MS, signal);
     const live = new Map((await objects.pods()).map((pod) => [pod.metadata.name, pod]));
     pods = pods.map((pod) => live.get(pod.metadata.name) ?? pod);
   }
@@ -110,8 +113,9 @@ export function failuresOf(pod: Pod): readonly string[] {
   );
 }
 
+/** The kubelet reports the container's exit first, and the pod's phase only after it has removed the sandbox. */
 export function hasVerdict(pod: Pod): boolean {
-  return pod.status.phase === 'Succeeded' || failuresOf(pod).length > 0;
+  return pod.status.phase === 'Succeeded' || stateOf(pod)?.terminated?.exitCode === 0 || failuresOf(pod).length > 0;
 }
 
 function hasPodFailed(pod: Pod): boolean {
