@@ -19,7 +19,9 @@ export function benchWatchCost(): Promise<readonly BenchResult[]> {
   const programs = [buildBaseline(), [process.execPath, resolve('bin/ichor.js')]];
 
   return withServedCluster(stringify(withSameAddresses(parse(specOf(NODES)))), async (folder) => {
-    const [previous = 0, own = 0] = await Promise.all(programs.map((program, index) => secondsOf(program, folder, index)));
+    const [previous = 0, own = 0] = await Promise.all(
+      programs.map((program, index) => secondsOf(program, folder, index)),
+    );
 
     return [
       {
@@ -35,7 +37,11 @@ export function benchWatchCost(): Promise<readonly BenchResult[]> {
 
 async function secondsOf([program = '', ...words]: readonly string[], cwd: string, index: number): Promise<number> {
   const env = { ...benchEnvironment(), ICHOR_WORLD: 'world.json', XDG_STATE_HOME: join(cwd, `state-${index}`) };
-  const child = spawn(program, [...words, 'watch', '--listen', '127.0.0.1:0'], { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(program, [...words, 'watch', '--listen', '127.0.0.1:0'], {
+    cwd,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
 
   try {
     const address = await listeningAddress(child.stdout);

@@ -25,12 +25,3 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
 
 export const ONLY_WITH_FILE =
   'what only a cluster file shows: the intended nodes, versions, images and settings, power and backups';
-
-/** Lists the areas that these sources do not cover. */
-export function notExamined(sources: readonly string[], hasFile: boolean = true): readonly string[] {
-  return [
-    ...(hasFile ? [] : [ONLY_WITH_FILE]),
-    ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),
-    'whether your applications work',
-  ];
-}

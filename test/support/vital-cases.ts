@@ -6,7 +6,7 @@ const MINUTE = 60_000;
 const POD_VOLUME = { podUid: 'uid-1', volume: 'pvc-1' };
 const ROOMY = { sizeBytes: 10 * GIB, availableBytes: 8 * GIB };
 
-export const mount = (source: string, more: object = {}) => ({
+const mount = (source: string, more: object = {}) => ({
   source,
   path: '/var/lib/kubelet/pods/x',
   of: POD_VOLUME,
@@ -14,10 +14,10 @@ export const mount = (source: string, more: object = {}) => ({
   ...more,
 });
 
-export const kernel = (lines: readonly string[], ageMs = 0) =>
+const kernel = (lines: readonly string[], ageMs = 0) =>
   kernelEventsIn(lines.map((text) => ({ at: NOW - ageMs, text })));
 
-export const vitals = (part: object): Change => node({ vitals: part });
+const vitals = (part: object): Change => node({ vitals: part });
 
 const READ_ONLY = 'EXT4-fs (sdc): Remounting filesystem read-only';
 const LINK_DOWN = '[talos] link state changed {"component": "controller-runtime", "link": "eno1", "up": false}';

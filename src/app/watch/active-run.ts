@@ -71,7 +71,9 @@ export class RunFinder {
     this.#reportedRuns = reported;
 
     for (const { runId, startedAt } of runs.filter((one) => !reported.has(one.runId))) {
-      const events = (await this.#journal.read(this.#cluster, runId).catch((): readonly unknown[] => [])).filter(isEvent);
+      const events = (await this.#journal.read(this.#cluster, runId).catch((): readonly unknown[] => [])).filter(
+        isEvent,
+      );
       const [first] = events;
       const hasEnded = events.some(({ kind }) => kind === 'run-finished');
       const isAbandoned = this.#clock.now() - (events.at(-1)?.time ?? startedAt) > END_SILENCE_MS;

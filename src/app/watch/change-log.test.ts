@@ -13,7 +13,10 @@ const kustomization = (attempted: string, reason = 'ReconciliationSucceeded') =>
     conditions: [{ type: 'Ready', reason }],
   },
 });
-const application = (revision: string) => ({ kind: 'Application', status: { operationState: { syncResult: { revision } } } });
+const application = (revision: string) => ({
+  kind: 'Application',
+  status: { operationState: { syncResult: { revision } } },
+});
 const release = (lastAttemptedRevision: string) => ({ kind: 'HelmRelease', status: { lastAttemptedRevision } });
 
 /** The object changes between the polls at minutes 0 and 1. */
@@ -23,7 +26,8 @@ async function textFor(objects: readonly { kind: string }[], faultMinute: number
 
   for (const [minute, object] of objects.entries()) {
     const live = { apiVersion: 'v1', metadata: { namespace: 'apps', name: 'web' }, ...object };
-    const list = async ({ plural }: { plural: string }) => (plural === `${object.kind.toLowerCase()}s` ? [live as never] : []);
+    const list = async ({ plural }: { plural: string }) =>
+      plural === `${object.kind.toLowerCase()}s` ? [live as never] : [];
     changes = log.next(
       { at: minute * MINUTE, nodes: [] },
       await readRevisions({ list }, new AbortController().signal),

@@ -32,7 +32,11 @@ export class ChangeLog {
   #configs: ReadonlyMap<string, { readonly bootId: string | undefined; readonly changedAt: number }> = new Map();
 
   /** `revisions` is undefined if they could not be read. `runs` are the commands that have changed the cluster since the last poll. */
-  next(evidence: Pick<Evidence, 'at' | 'nodes'>, revisions: Revisions | undefined, runs: readonly string[]): readonly Change[] {
+  next(
+    evidence: Pick<Evidence, 'at' | 'nodes'>,
+    revisions: Revisions | undefined,
+    runs: readonly string[],
+  ): readonly Change[] {
     const { at } = evidence;
     const after = this.#polledAt ?? at;
     const edited = this.#editedNodes(evidence);

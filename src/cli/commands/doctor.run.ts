@@ -16,7 +16,7 @@ import { Exit } from '../failure.ts';
 import { stdoutColours, printJson, printProse, say, writeJsonFile } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
 import type { DoctorFlags } from './doctor.ts';
-import { notExamined } from '../../health/sources.ts';
+import { notExamined } from '../../health/not-examined.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { notPermittedIn, overallState } from '../../health/overall.ts';
@@ -91,7 +91,7 @@ function diagnoseAndRender(context: IchorContext, evidence: Evidence, { verbose 
   const causes = diagnose(evidence);
   const shown = verbose === true ? causes : diagnose(evidence, undefined, { isBrief: true });
   const text = renderDiagnosis(evidence, shown, stdoutColours(context));
-  return { evidence, causes, text, skipped: notExamined(evidence.sources, evidence.accessFlags === undefined) };
+  return { evidence, causes, text, skipped: notExamined(evidence) };
 }
 
 /** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */

@@ -6,7 +6,7 @@ import type { Cause, Fault } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import type { Rule } from '../../health/rule.ts';
-import { notExamined } from '../../health/sources.ts';
+import { notExamined } from '../../health/not-examined.ts';
 import type { Colours } from './colours.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
@@ -30,7 +30,7 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
   const head = `${cluster}: ${verdict || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
-    ...[...truncateNames(unread), ...notPermittedIn(results), ...notExamined(sources, accessFlags === undefined)].map(
+    ...[...truncateNames(unread), ...notPermittedIn(results), ...notExamined(evidence)].map(
       (line) => `  ${visibleText(withAccessFlags(line, accessFlags))}`,
     ),
   ];

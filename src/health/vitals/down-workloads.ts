@@ -7,7 +7,7 @@ import { toTroubledPod } from '../gather/kubernetes.ts';
 import type { History } from './history.ts';
 import type { DownWorkload } from './vitals.ts';
 
-export const DOWN_AFTER_MS = 3 * 60_000;
+const DOWN_AFTER_MS = 3 * 60_000;
 
 /** A condition that changes later than this after the creation of its object has had another value in between. */
 const SETTLED_MS = 15_000;

@@ -109,7 +109,10 @@ test.each([
   expect(first === undefined ? undefined : Math.ceil(first / 3) * 3).toBe(expected);
 });
 
-function service(addresses: readonly string[], { labels = {}, type = 'LoadBalancer', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {}) {
+function service(
+  addresses: readonly string[],
+  { labels = {}, type = 'LoadBalancer', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {},
+) {
   const status = { loadBalancer: { ingress: addresses.map((ip) => ({ ip })) } };
   const metadata = { namespace: 'default', name: 'web', labels };
 

@@ -31,7 +31,7 @@ import { planView, withInvalidFile } from './plan-view.ts';
 import { ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
-import { notExamined } from '../../health/sources.ts';
+import { notExamined } from '../../health/not-examined.ts';
 import { readLoads, readNodePods, type NodeLoad } from '../../app/nodes/node-usage.ts';
 import { readNodeClaims } from '../../app/nodes/node-claims.ts';
 import { updatesView } from './updates-view.ts';
@@ -181,7 +181,7 @@ export class ViewApi {
       return doctorView(opened.environment.clock.now(), poll, causes, [
         ...evidence.unread,
         ...notPermittedIn(resultsOf({ evidence, causes })),
-        ...notExamined(evidence.sources, evidence.accessFlags === undefined),
+        ...notExamined(evidence),
       ]);
     });
   }
