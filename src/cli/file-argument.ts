@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 
 export const fileArgument = {
   kind: 'tuple',
-  parameters: [{ brief: 'The same as --file', parse: String, placeholder: 'cluster.yaml', optional: true }],
+  parameters: [{ brief: 'The cluster file, as an alternative to --file', parse: String, placeholder: 'cluster.yaml', optional: true }],
 } as const;
 
 export type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<void>;
@@ -29,7 +29,7 @@ export function withFileArgument<Flags extends FileFlags>(
 
 export const nodeOrFileArgument = {
   kind: 'tuple',
-  parameters: [{ ...fileArgument.parameters[0], brief: 'The same as --file; or a node, the same as --node' }],
+  parameters: [{ ...fileArgument.parameters[0], brief: 'A cluster file or a node, as an alternative to --file or --node' }],
 } as const;
 
 /** Like `withFileArgument`, but a word that neither is a file nor looks like one names a node. */
@@ -50,7 +50,7 @@ export function withNodeOrFileArgument<Flags extends FileFlags & NodeFlags>(
 export const filesArgument = {
   kind: 'array',
   parameter: {
-    brief: 'The same as --file; or several cluster files, or a folder of them',
+    brief: 'One or more cluster files, or a directory that contains them',
     parse: String,
     placeholder: 'cluster.yaml',
   },
@@ -59,7 +59,7 @@ export const filesArgument = {
 export const detailsFlag = {
   details: {
     kind: 'boolean',
-    brief: 'For several clusters: print the whole output for each, not one line',
+    brief: 'With several clusters: print the full output for each instead of a summary line',
     optional: true,
     withNegated: false,
   },

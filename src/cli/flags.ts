@@ -16,7 +16,7 @@ export interface OutputFlags {
 export const verboseFlag = {
   verbose: {
     kind: 'boolean',
-    brief: "Show every step of the plan with its reason, the file's warnings, and every event of a run",
+    brief: "Show every step and its reason, the cluster file's warnings, and every event",
     default: false,
   },
 } as const;
@@ -29,7 +29,7 @@ export const fileFlag = {
   file: {
     kind: 'parsed',
     parse: String,
-    brief: 'The cluster file (default: cluster.yaml here)',
+    brief: 'The cluster file (default: ./cluster.yaml)',
     optional: true,
     placeholder: 'cluster.yaml',
   },
@@ -43,21 +43,21 @@ export const talosconfigFlags = {
   talosconfig: {
     kind: 'parsed',
     parse: String,
-    brief: 'Read the cluster with this os:admin talosconfig, without a cluster file',
+    brief: 'Connect with this os:admin talosconfig, without a cluster file',
     optional: true,
     placeholder: 'FILE',
   },
   context: {
     kind: 'parsed',
     parse: String,
-    brief: 'With --talosconfig: its context (default: the current one)',
+    brief: 'With --talosconfig: the context to use (default: the current one)',
     optional: true,
     placeholder: 'NAME',
   },
   endpoints: {
     kind: 'parsed',
     parse: String,
-    brief: 'With --talosconfig: control planes to ask, instead of its endpoints',
+    brief: 'With --talosconfig: override its endpoints',
     optional: true,
     variadic: ',',
     placeholder: 'ADDRESS',
@@ -74,12 +74,12 @@ export const accessFlags = {
   ...talosconfigFlags,
   talosconfig: {
     ...talosconfigFlags.talosconfig,
-    brief: 'Read the cluster with this talosconfig, without a cluster file',
+    brief: 'Connect with this talosconfig, without a cluster file or age key',
   },
   kubeconfig: {
     kind: 'parsed',
     parse: String,
-    brief: 'With --talosconfig: a read-only kubeconfig; the talosconfig then needs only os:reader',
+    brief: 'With --talosconfig: a read-only kubeconfig, so that the os:reader role is enough',
     optional: true,
     placeholder: 'FILE',
   },
@@ -93,7 +93,7 @@ export const nodeFlag = {
   node: {
     kind: 'parsed',
     parse: String,
-    brief: 'Only these nodes, by name or address',
+    brief: 'Limit the command to these nodes, by name or address',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',
@@ -108,14 +108,14 @@ export const worldFlag = {
   world: {
     kind: 'parsed',
     parse: String,
-    brief: 'Use the simulated machines of this file from `ichor sim` (default: $ICHOR_WORLD)',
+    brief: 'Run against simulated machines, using this file from `ichor sim` (default: $ICHOR_WORLD)',
     optional: true,
     placeholder: 'FILE',
   },
   at: {
     kind: 'parsed',
     parse: parseAt,
-    brief: 'A node’s current address, if it differs from the file',
+    brief: 'Reach a node at this address instead of the one in the cluster file',
     optional: true,
     variadic: ',',
     placeholder: 'NODE=IP',
@@ -136,7 +136,7 @@ export const publishFlag = {
   confirm: {
     kind: 'parsed',
     parse: String,
-    brief: 'Allow submitting schematics with addresses or secrets to this public Image Factory',
+    brief: 'Allow sending schematics that contain addresses or secrets to this public Image Factory',
     optional: true,
     variadic: ',',
     placeholder: 'publish:HOST',

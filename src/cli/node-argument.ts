@@ -5,7 +5,7 @@ import type { IchorContext } from './context.ts';
 
 /** The node that a command is about, as its first argument. */
 export const nodeParameter = {
-  brief: 'The node, by its name or address in the file',
+  brief: 'The node’s name or address in the cluster file',
   parse: String,
   placeholder: 'NODE',
 } as const;

@@ -4,7 +4,7 @@ export const viewFlags = {
   tlsCert: {
     kind: 'parsed',
     parse: String,
-    brief: 'The TLS certificate and its chain, as PEM; reloaded after a renewal',
+    brief: 'The TLS certificate chain in PEM format, reloaded when it is renewed',
     optional: true,
     placeholder: 'FILE',
   },
@@ -17,13 +17,13 @@ export const viewFlags = {
   },
   insecureHttp: {
     kind: 'boolean',
-    brief: 'Serve the web view without TLS on a non-loopback address: anyone on the network can read its token',
+    brief: 'Serve the web view without TLS on a non-loopback address. Anyone on the network can then read its token',
     default: false,
   },
   allowHost: {
     kind: 'parsed',
     parse: String,
-    brief: 'Extra host names of the web view, such as that of a proxy',
+    brief: 'Additional host names for the web view, such as a proxy’s',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',

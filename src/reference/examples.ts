@@ -22,7 +22,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   add: [
     ['ichor add w-3', 'Add the only waiting machine as w-3'],
     ['ichor add', 'List the machines waiting at the boot server'],
-    ['ichor add w-3 --address 10.0.4.113 --disk nvme', 'Add the waiting machine as w-3'],
+    ['ichor add w-3 --address 10.0.4.113 --disk nvme', 'Add a machine with a given address and install disk'],
   ],
   render: [
     ['ichor render --node cp-1 --annotate', 'Show where each value of a config comes from'],
@@ -30,29 +30,29 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   plan: [
     ['ichor plan', 'Show what apply would change'],
-    ['ichor plan --offline --since origin/main -o markdown', 'Plan a pull request, without network or secrets'],
+    ['ichor plan --offline --since origin/main -o markdown', 'Plan a pull request without network access or secrets'],
   ],
   apply: [
-    ['ichor apply', 'Show the plan, ask, and apply it'],
-    ['ichor apply --yes --confirm reboot:w-1', 'In a script: apply, and allow w-1 to reboot'],
+    ['ichor apply', 'Show the plan, and apply it after you approve'],
+    ['ichor apply --yes --confirm reboot:w-1', 'Apply from a script, and allow w-1 to reboot'],
   ],
   outdated: [
     ['ichor outdated', 'Show what can be upgraded'],
-    ['ichor outdated --talosconfig ~/.talos/config', 'Ask any Talos cluster what blocks its upgrade'],
-    ['ichor outdated talos --write --patch', "Write Talos' newest patch release into the file"],
+    ['ichor outdated --talosconfig ~/.talos/config', 'Check any Talos cluster for upgrade blockers'],
+    ['ichor outdated talos --write --patch', 'Update the cluster file to the newest Talos patch release'],
   ],
   status: [
-    ['ichor status', 'Show the nodes and the checks that fail'],
+    ['ichor status', 'Show the nodes and any failing health checks'],
     ['ichor status --watch', 'Keep the view up to date'],
     ['ichor status --talosconfig talosconfig', 'Show a cluster that has no cluster file'],
   ],
   watch: [
-    ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters in a folder'],
+    ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters in a directory'],
     ['ichor watch --talosconfig talosconfig --webhook ntfy=env:NTFY_URL', 'Send alerts for a cluster without a file'],
     ['ichor watch --apply --git https://git.example/ops', 'Apply each commit of a repository'],
   ],
   ui: [
-    ['ichor ui', 'Show the cluster of cluster.yaml in a browser'],
+    ['ichor ui', 'Show the cluster in a browser'],
     ['ichor ui clusters --listen 0.0.0.0:9751 --tls-cert tls.crt --tls-key tls.key', 'Share the web view of a fleet'],
   ],
   logs: [
@@ -85,14 +85,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   talosctl: [['ichor talosctl cp-1 -- get members', 'List the members that cp-1 has discovered']],
   kubectl: [['ichor kubectl -- get pods -A', 'List all pods']],
   rebuild: [
-    ['ichor rebuild --dry-run', 'Show what a rebuild would erase, and what outlives it'],
-    ['ichor rebuild --node w-1 --confirm erase:w-1', 'Wipe one machine, and let it join again'],
+    ['ichor rebuild --dry-run', 'Show which data a rebuild would erase and keep'],
+    ['ichor rebuild --node w-1 --confirm erase:w-1', 'Wipe one machine and rejoin it to the cluster'],
   ],
   destroy: [
-    ['ichor destroy --dry-run', 'Show what would be erased, and what outlives the cluster'],
-    ['ichor destroy --node w-1 --off --confirm erase:w-1', 'Wipe one machine, and switch it off'],
+    ['ichor destroy --dry-run', 'Show which data would be erased and kept'],
+    ['ichor destroy --node w-1 --off --confirm erase:w-1', 'Wipe one machine and power it off'],
   ],
-  runbook: [['ichor runbook w-1', 'Print the page for w-1']],
+  runbook: [['ichor runbook w-1', 'Print the runbook for w-1']],
   wipe: [['ichor wipe w-1 data --confirm erase:w-1/u-data', 'Erase and recreate the volume data']],
   'backup create': [
     ['ichor backup', 'Back up to the destination in the cluster file'],
@@ -101,10 +101,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'backup list': [['ichor backup list', 'List all backups with their age']],
   'backup verify': [['ichor backup verify backups/home-2026-03-04T05-06-07Z.tar.age', 'Check one backup']],
-  'backup prune': [['ichor backup prune --dry-run', 'Show what retention would delete']],
+  'backup prune': [['ichor backup prune --dry-run', 'Show which backups would be deleted']],
   restore: [
     ['ichor restore home.tar.age --rehearse', 'Test the backup without touching the cluster'],
-    ['ichor restore --volumes default/notes', 'Bring back the files of one PVC'],
+    ['ichor restore --volumes default/notes', 'Restore one PVC'],
   ],
   recover: [['ichor recover --snapshot etcd.snapshot --dry-run', 'Show what a recovery would erase']],
   'power status': [['ichor power status', 'Show the power state of all machines']],
@@ -115,24 +115,24 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor power boot w-1 --from usb', 'Boot once from the USB drive'],
     ['ichor power boot w-1 --wipe --confirm erase:w-1', 'Wipe a dead node from the network'],
   ],
-  certificates: [['ichor certificates', 'List every expiry']],
+  certificates: [['ichor certificates', 'List all expiry dates']],
   rotate: [
     ['ichor rotate talos-ca --dry-run', 'Show what a new Talos CA would interrupt'],
     ['ichor rotate all --confirm interrupt:all', 'Replace every secret after a leak'],
   ],
-  'etcd status': [['ichor etcd status', 'Show the leader, and each size against the quota']],
+  'etcd status': [['ichor etcd status', 'Show the leader and each member’s database size']],
   'etcd alarms': [['ichor etcd alarms --clear', 'Make a full etcd accept writes again']],
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [
     ['ichor kubeconfig', 'Merge the context into ~/.kube/config'],
     [
       'ichor kubeconfig --group viewers --to ci.kubeconfig --days 7',
-      'Write a file with the rights of a group, valid for a week',
+      'Write a kubeconfig for an RBAC group, valid for a week',
     ],
   ],
   talosconfig: [
     ['ichor talosconfig', 'Merge the context into ~/.talos/config'],
-    ['ichor talosconfig --role os:reader --to reader.talosconfig', 'Write a file that cannot change a node'],
+    ['ichor talosconfig --role os:reader --to reader.talosconfig', 'Write a read-only talosconfig'],
   ],
   explain: [
     ['ichor explain network.vip', 'Explain a key of the cluster file'],
@@ -151,19 +151,19 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'image diff': [['ichor image diff', 'List the nodes whose image differs from the cluster file']],
   'image download': [
     ['ichor image download cp-1 --to talos.iso', 'Download the ISO of cp-1'],
-    ['ichor image download arm64 --to talos.iso', 'Before there is a cluster file: download the plain ISO for arm64'],
+    ['ichor image download arm64 --to talos.iso', 'Download the plain arm64 ISO, without a cluster file'],
   ],
   'image usb': [
-    ['ichor image usb', 'Before there is a cluster file: list the removable disks'],
+    ['ichor image usb', 'List the removable disks'],
     ['ichor image usb cp-1 --device /dev/sdb', 'Write the ISO of cp-1 to a USB drive'],
   ],
   'image bundle create': [['ichor image bundle create --to bundle', 'Collect the images for an air-gapped site']],
   'image bundle verify': [['ichor image bundle verify bundle', 'Verify a bundle after you have copied it']],
   'image bundle serve': [['ichor image bundle serve bundle --listen 10.0.4.2:8080', 'Serve a bundle to the nodes']],
-  rehearse: [['ichor rehearse', 'Create the cluster of cluster.yaml on simulated machines']],
-  sim: [['ichor sim --speed 10', 'Start the machines; then run `ichor apply --world world.json`']],
+  rehearse: [['ichor rehearse', 'Create the cluster on simulated machines']],
+  sim: [['ichor sim --speed 10', 'Start machines for `ichor apply --world world.json`']],
   'import cluster': [
-    ['ichor import cluster --talosconfig ./talosconfig', 'Write cluster.yaml and the secrets of a running cluster'],
+    ['ichor import cluster --talosconfig ./talosconfig', 'Import a running cluster and its secrets'],
   ],
   'import talhelper': [['ichor import talhelper --to cluster.yaml', 'Convert the talconfig.yaml in this directory']],
   'import topf': [['ichor import topf --to cluster.yaml', 'Convert the topf.yaml in this directory']],
@@ -181,7 +181,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'import nodes': [['ichor import nodes nodes.json --to cluster.yaml', 'Convert a list of machines']],
   'import live': [
-    ['ichor import live cp-1 machine.sysctls.kernel.panic', 'Keep a setting that someone made on the node'],
+    ['ichor import live cp-1 machine.sysctls.kernel.panic', 'Keep a setting that was changed manually on the node'],
   ],
   'export configs': [['ichor export configs --to configs', 'Write the machine configs for talosctl']],
   'export netboot': [
@@ -202,7 +202,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'export deployment': [
     ['ichor export deployment --image registry.example/ichor:0.9.0 -- .', 'Print manifests for two replicas'],
-    ['ichor export deployment --for systemd -- clusters', 'Print a unit that watches a folder'],
+    ['ichor export deployment --for systemd -- clusters', 'Print a systemd unit that watches a directory'],
   ],
   'export instructions': [
     ['ichor export instructions --to AGENTS.md', 'Write the page for coding agents'],
@@ -215,8 +215,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'serve config': [['ichor serve config --listen 10.0.4.2:8443 --arm w-1', 'Serve w-1 its config once']],
   'doctor cluster': [
-    ['ichor doctor --report report.json', 'Examine the cluster, and keep the evidence'],
-    ['ichor doctor --talosconfig talosconfig', 'Examine a cluster that has no cluster file'],
+    ['ichor doctor --report report.json', 'Diagnose the cluster and save a report'],
+    ['ichor doctor --talosconfig talosconfig', 'Diagnose a cluster that has no cluster file'],
     ['ichor doctor "etcdserver: no leader"', 'Explain an error message'],
   ],
   'doctor netboot': [
@@ -238,8 +238,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   'secrets import': [['ichor secrets import --from-node 10.0.4.101', 'Read the secrets from a running control plane']],
   'secrets check': [
-    ['ichor secrets check secrets.sops.yaml', 'Check a bundle'],
-    ['ichor secrets check --staged', 'As a pre-commit hook: find unencrypted secrets'],
+    ['ichor secrets check secrets.sops.yaml', 'Check a secrets bundle'],
+    ['ichor secrets check --staged', 'Find unencrypted secrets in a pre-commit hook'],
   ],
   'secrets encrypt': [['ichor secrets encrypt secrets.yaml', 'Encrypt for the keys in .sops.yaml']],
   'secrets decrypt': [['ichor secrets decrypt secrets.sops.yaml', 'Print the decrypted file']],

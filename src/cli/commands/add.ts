@@ -33,7 +33,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       role: {
         kind: 'enum',
         values: ['worker', 'controlplane'],
-        brief: 'The node’s role (default: from its class, else worker)',
+        brief: 'The node’s role (default: the role of its class, or worker)',
         optional: true,
       },
       class: {
@@ -46,7 +46,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       address: {
         kind: 'parsed',
         parse: String,
-        brief: 'The node’s static address (default: its address in maintenance mode, else DHCP)',
+        brief: 'The node’s static address (default: its address in maintenance mode, or DHCP)',
         optional: true,
         placeholder: 'IP',
       },
@@ -72,11 +72,11 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       yes: { kind: 'boolean', brief: 'Accept the proposal without asking', default: false },
       usedDisks: {
         kind: 'boolean',
-        brief: 'Allow a disk with data for the install; `ichor apply` still asks before it erases',
+        brief: 'Allow an install disk that contains data. `ichor apply` still asks before erasing it',
         default: false,
       },
       ...worldFlag,
-      dryRun: { kind: 'boolean', brief: 'Show the new entry, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'Show the new entry without writing it', default: false },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
@@ -87,8 +87,8 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.add,
-    'Without NAME, it lists the unknown machines that wait at `ichor serve netboot` on this computer.',
-    'With NAME, it appends the machine to `nodes` and changes nothing else in the file. The boot server then lets the machine boot.',
-    'With --discover, or when no machine waits at the boot server, it finds the machine in maintenance mode, and proposes its address, disk and hardware as `ichor init --discover` does.',
+    'Without NAME, Ichor lists the unknown machines that have contacted `ichor serve netboot` on this computer.',
+    'With NAME, Ichor adds the machine to `nodes` and leaves the rest of the file unchanged. The boot server then lets the machine boot.',
+    'With --discover, or if no machine is waiting at the boot server, Ichor scans for a machine in maintenance mode and proposes its address, disk and hardware.',
   ),
 });

@@ -25,7 +25,7 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
       plan: {
         kind: 'parsed',
         parse: String,
-        brief: 'Run this plan from `ichor plan --out` without asking; refuse it if it is out of date',
+        brief: 'Apply a plan saved by `ichor plan --out` without asking. An outdated plan is refused',
         optional: true,
         placeholder: 'FILE',
       },
@@ -51,7 +51,7 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
       order: {
         kind: 'parsed',
         parse: String,
-        brief: 'The clusters to apply first, by name. Required for a folder',
+        brief: 'The names of the clusters to apply first. Required with a directory',
         optional: true,
         variadic: ',',
         placeholder: 'CLUSTER',
@@ -62,10 +62,10 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.apply,
-    'It reads every machine, shows the plan, asks, and runs it: it installs new nodes, bootstraps etcd, applies config changes, creates volumes, and upgrades Talos and Kubernetes. Control planes go one at a time.',
-    'A config change that needs a reboot waits for `--confirm reboot:NODE`.',
-    'A change after which something no longer works is taken back.',
-    'After Ctrl-C no further change begins, and those that were sent are still tested. A second Ctrl-C stops at once. Run the command again to continue; after a successful run it does nothing.',
+    'Ichor reads every machine, shows a plan and asks for approval. It then installs new nodes, bootstraps etcd, applies config changes, creates volumes, and upgrades Talos and Kubernetes. Control planes are changed one at a time.',
+    'A config change that needs a reboot is not applied until you pass `--confirm reboot:NODE`.',
+    'If a change breaks something that worked before, Ichor reverts it.',
+    'After Ctrl-C, Ichor starts no new change but still tests those already applied. A second Ctrl-C stops it immediately. Run the command again to resume. Repeating a successful run changes nothing.',
     'Exit code 0: done or nothing to do. 1: invalid input. 2: a running config differs. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

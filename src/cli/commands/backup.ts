@@ -25,9 +25,9 @@ export type RestoreFlags = OperationFlags & {
 const place = {
   kind: 'parsed',
   parse: String,
-  brief: 'A folder, or s3://BUCKET/PREFIX (default: `backup.to` of the cluster file)',
+  brief: 'A directory or s3://BUCKET/PREFIX (default: `backup.to` in the cluster file)',
   optional: true,
-  placeholder: 'PLACE',
+  placeholder: 'LOCATION',
 } as const;
 const listFlags = { ...fileFlag, from: place, world: worldFlag.world, ...outputFlag } as const;
 const aliases = { f: 'file', o: 'output' } as const;
@@ -43,17 +43,17 @@ const create = buildCommand<CreateFlags, [], IchorContext>({
       ...fileFlag,
       to: place,
       plaintext: { kind: 'boolean', brief: 'Do not encrypt the backup', default: false },
-      volumes: { kind: 'boolean', brief: 'Back up the files of the PVCs instead of etcd, and wait', default: false },
+      volumes: { kind: 'boolean', brief: 'Back up PVCs instead of etcd, and wait until the backup finishes', default: false },
       ...worldFlag,
       ...outputFlag,
     },
     aliases,
   },
   docs: docsOf(
-    'Take a backup; `ichor backup` alone does the same',
-    'One tar file, encrypted with age for the recipients of the secrets bundle: a verified etcd snapshot, the cluster file with the files that it refers to, and the bundle.',
-    'The file is read back after it was written. Nothing in the cluster changes.',
-    'With --volumes it runs the job of the feature volume-backup on each node instead.',
+    'Create a backup (the default for `ichor backup`)',
+    'A backup is a tar file that contains a verified etcd snapshot, the cluster file, the files it refers to, and the secrets bundle. It is encrypted with age for the same keys as the bundle.',
+    'Ichor reads the file back to verify it. The cluster is not changed.',
+    'With --volumes, Ichor runs the volume-backup feature’s job on each node instead.',
   ),
 });
 
@@ -62,8 +62,8 @@ const list = buildCommand<ListFlags, [], IchorContext>({
   parameters: { flags: listFlags, aliases },
   docs: docsOf(
     'List the backups of the cluster, newest first',
-    "It lists Ichor's backups, those of talos-backup, and the daily and pre-upgrade copies that this computer has saved. With --from it needs no cluster file.",
-    'With the feature volume-backup, it also lists the backups of each PVC.',
+    'The list includes backups by Ichor and talos-backup, and the daily and pre-upgrade copies on this computer. With --from, no cluster file is needed.',
+    'If the volume-backup feature is enabled, the backups of each PVC are listed too.',
   ),
 });
 
@@ -71,8 +71,8 @@ const verify = buildCommand<FileFlags & OutputFlags, [string], IchorContext>({
   loader: async () => (await import('./backup.run.ts')).runVerify,
   parameters: { flags: { ...fileFlag, ...outputFlag }, aliases, positional },
   docs: docsOf(
-    'Decrypt a backup in memory, check every byte of it, and show what it holds',
-    'It also accepts plain etcd snapshots and talos-backup files, and needs no cluster. The exit code is 1 if the file is damaged, or if its secrets bundle does not decrypt its Secrets.',
+    'Verify a backup and show its contents',
+    'Ichor decrypts the backup in memory and checks every byte, without contacting the cluster. Plain etcd snapshots and talos-backup files work too. The exit code is 1 if the file is damaged, or if its secrets bundle cannot decrypt its Secrets.',
   ),
 });
 
@@ -84,7 +84,7 @@ const prune = buildCommand<PruneFlags, [], IchorContext>({
   },
   docs: docsOf(
     'Delete the backups that `backup.retention` does not keep',
-    'The newest good backup is verified first, and is always kept. Only this cluster’s backups from Ichor and talos-backup are pruned; they are recognised by file name.',
+    'Ichor first verifies the newest good backup, and always keeps it. It prunes only this cluster’s Ichor and talos-backup files, which it recognises by name.',
   ),
 });
 
@@ -102,7 +102,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
       volumes: {
         kind: 'parsed',
         parse: String,
-        brief: 'Restore the files of these PVCs instead of etcd: NAMESPACE/NAME, a namespace, or all (the lost ones)',
+        brief: 'Restore these PVCs instead of etcd: NAMESPACE/NAME, a namespace, or `all` for every lost PVC',
         optional: true,
         variadic: ',',
         placeholder: 'PVC',
@@ -111,21 +111,21 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
         kind: 'parsed',
         parse: String,
         brief:
-          'With --volumes: take the newest backup up to this time in UTC, such as 2027-01-03 or "2027-01-03 14:00"',
+          'With --volumes: use the newest backup up to this UTC time, such as 2027-01-03 or "2027-01-03 14:00"',
         optional: true,
         placeholder: 'TIME',
       },
       history: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --volumes: the history to take, also that of another PVC; `ichor backup list` shows them',
+        brief: 'With --volumes: restore from this history (a series of backups in `ichor backup list`), which can belong to another PVC',
         optional: true,
         variadic: ',',
         placeholder: 'ID',
       },
       rehearse: {
         kind: 'boolean',
-        brief: 'Only test the backup, on this computer: start an etcd from it, count its objects, decrypt a Secret',
+        brief: 'Only test the backup: start a local etcd from it, count its objects and decrypt a Secret',
         default: false,
       },
       submit: {
@@ -139,9 +139,9 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
   },
   docs: docsOf(
     BRIEFS.restore,
-    'Before anything is wiped, the backup is verified and checked against the versions and keys of the control planes, and the current etcd data is saved.',
-    'Afterwards every node that stayed up is rebooted. Restoring over a running cluster needs `--confirm overwrite:etcd`.',
-    'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, even with --dry-run.',
-    'With --volumes it takes no BACKUP, and leaves etcd alone. It fetches the files that the feature volume-backup has saved, stops what uses the PVCs, backs up their present files, and swaps them.',
+    'Before wiping anything, Ichor verifies the backup, checks it against the versions and keys of the control planes, and saves the current etcd data. You can also restore onto blank machines.',
+    'Afterwards, Ichor reboots every node that stayed up. To restore over a running cluster, pass `--confirm overwrite:etcd`.',
+    'If the cluster file or its secrets bundle is missing, Ichor first unpacks the files from the backup, even with --dry-run.',
+    'With --volumes, omit BACKUP. Ichor downloads the files that the volume-backup feature saved, stops the workloads that use the PVCs, backs up the current files and replaces them. etcd is not restored.',
   ),
 });

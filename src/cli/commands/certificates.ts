@@ -12,7 +12,7 @@ export const certificatesCommand = buildCommand<CertificatesFlags, [], IchorCont
   parameters: { flags: { ...fileFlag, ...worldFlag, ...outputFlag }, aliases: { f: 'file', o: 'output' } },
   docs: docsOf(
     BRIEFS.certificates,
-    'It covers the CAs of the bundle, your own talosconfig and kubeconfig, and the certificates of the nodes. If several nodes have the same kind of certificate, the table shows the one that expires first; the JSON has all.',
+    'The list covers the CAs in the secrets bundle, your talosconfig and kubeconfig, and the nodes’ certificates. For each kind of node certificate, the table shows the one that expires first. The JSON output includes them all.',
     'Exit code 0: none has expired. 3: one has expired or is revoked. 5: a node is unreachable.',
   ),
 });

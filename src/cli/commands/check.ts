@@ -32,9 +32,9 @@ export const checkCommand = buildCommand<CheckFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.check,
-    'It reports every problem in the file and its base files, with line and column. It contacts no machine.',
-    'With --live it also checks port 50000, the identity, the disks and the links of each machine, and your talosconfig. It changes nothing.',
-    '`ichor explain RULE` explains a finding, and shows how to accept a warning in the file.',
-    'Exit code 0: no errors. 1: errors (with --strict: or warnings). 5: with --live, a machine cannot be reached.',
+    'Ichor reports every problem in the cluster file and its base files, with line and column. It does not contact any machine.',
+    'With --live, Ichor also checks your talosconfig and each machine’s port 50000, identity, disks and network links. Nothing is changed.',
+    'Each error or warning ends with a rule name. `ichor explain RULE` explains it, and shows how to accept a warning.',
+    'Exit code 0: no errors. 1: errors, or warnings with --strict. 5: a machine is unreachable (with --live).',
   ),
 });

@@ -22,7 +22,7 @@ export const diffCommand = buildCommand<DiffFlags, [string, string], IchorContex
   },
   docs: docsOf(
     BRIEFS.diff,
-    'It renders both files with the same temporary secrets, matches nodes by name, and compares each value.',
+    'Ichor renders both files with the same temporary secrets, matches nodes by name, and compares each value.',
     'Exit code 0: no differences. 2: differences.',
   ),
 });

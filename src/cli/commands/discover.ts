@@ -20,7 +20,7 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
       subnet: {
         kind: 'parsed',
         parse: String,
-        brief: 'Scan this IPv4 subnet instead of that of the cluster file',
+        brief: 'The IPv4 subnet to scan (default: from the cluster file)',
         optional: true,
         placeholder: 'CIDR',
       },
@@ -29,7 +29,7 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
         brief: 'Update the cluster file with the current addresses of `dhcp` and `reserved` nodes',
         default: false,
       },
-      dryRun: { kind: 'boolean', brief: 'With --write: show the diff, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'With --write: show the diff without writing it', default: false },
       ...worldFlag,
       ...outputFlag,
     },
@@ -38,8 +38,8 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.discover,
-    'It connects once to the Talos API (TCP port 50000) of each address in the subnet. Machines without a config are listed as "maintenance", and those of another cluster as "foreign".',
-    'Machines are matched to the nodes of the file by MAC, UUID or serial number. Without a file, pass --subnet. A large subnet is scanned one /22 at a time until all nodes are found, up to a /16.',
-    '--write also updates base files, and keeps static addresses, comments and order.',
+    'Ichor connects once to the Talos API (TCP port 50000) at each address in the subnet. It lists machines without a config as "maintenance", and machines of another cluster as "foreign".',
+    'Machines are matched to nodes by MAC, UUID or serial number. If you have no cluster file, pass --subnet. Large subnets, up to a /16, are scanned one /22 at a time until all nodes are found.',
+    '--write also updates base files. It preserves static addresses, comments and ordering.',
   ),
 });

@@ -16,7 +16,7 @@ export const dmesgCommand = buildCommand<LogsFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.dmesg,
-    'It prints what the kernel and Talos have logged since the boot. Control characters are escaped.',
-    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node. 3: the node refused. 5: unreachable.',
+    'The log contains the messages of the kernel and Talos since the last boot. Control characters are escaped.',
+    'Exit code 0: success, or --follow was interrupted. 1: no such node. 3: the node refused the request. 5: unreachable.',
   ),
 });

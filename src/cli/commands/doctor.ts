@@ -35,15 +35,15 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
     aliases: { f: 'file', o: 'output' },
     positional: {
       kind: 'array',
-      parameter: { brief: 'What the machine shows, such as PXE-E53', parse: String, placeholder: 'WORDS' },
+      parameter: { brief: 'An error on the machine’s screen, such as PXE-E53', parse: String, placeholder: 'WORDS' },
     },
   },
   docs: docsOf(
-    'Find out why machines do not boot from the network',
-    'Given an error from a machine’s screen, it explains the error and lists causes and fixes, most likely first. It runs no checks.',
+    'Diagnose network boot problems',
+    'If you pass an error from a machine’s screen, Ichor runs no checks. It explains the error and lists causes and fixes, most likely first.',
     '',
-    'Without arguments, run it on the boot server’s computer. It checks DHCP servers, other boot servers, ports and the firewall.',
-    'If `ichor serve netboot` is running, it also fetches every boot file as a machine would. It asks for DHCP offers and changes nothing.',
+    'Without arguments, Ichor checks DHCP servers, other boot servers, ports and the firewall. Run this on the boot server’s computer.',
+    'If `ichor serve netboot` is running, Ichor also fetches every boot file as a machine would. It requests DHCP offers but changes nothing.',
     'Exit code 0: no problem found. 3: a problem was found.',
   ),
 });
@@ -69,7 +69,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
       },
       verbose: {
         kind: 'boolean',
-        brief: 'Also list the other ways to try where a setting is suspected',
+        brief: 'If a setting is the suspected cause, also list alternative fixes',
         optional: true,
         withNegated: false,
       },
@@ -83,7 +83,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
       from: {
         kind: 'parsed',
         parse: String,
-        brief: 'Diagnose a file from --report instead of the cluster',
+        brief: 'Diagnose a file written by --report instead of the live cluster',
         optional: true,
         placeholder: 'FILE',
       },
@@ -97,11 +97,10 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
     },
   },
   docs: docsOf(
-    'Find out what is wrong with the cluster, why, and what fixes it (the default)',
-    'Reads services, logs, network, disks, etcd and pods, even while Kubernetes or etcd is down. Without --probe it changes nothing.',
-    'With --talosconfig it needs no cluster file and no key.',
-    'Pass an error message to get an explanation; this needs no cluster.',
-    'Exit code 0: no problem, or only warnings. 3: a problem.',
+    'Diagnose the cluster and suggest fixes (the default)',
+    'Ichor inspects services, logs, networking, disks, etcd and pods, even while Kubernetes or etcd is down. Nothing is changed unless you pass --probe.',
+    'You can also pass an error message to have it explained, without a cluster.',
+    'Exit code 0: no problems, or only warnings. 3: a problem was found.',
   ),
 });
 

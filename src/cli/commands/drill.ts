@@ -4,6 +4,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { nodeParameter } from '../node-argument.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 import { operationFlags, runs, type OperationFlags } from './operation.ts';
 
 const vip = buildCommand<OperationFlags, [], IchorContext>({
@@ -13,10 +14,10 @@ const vip = buildCommand<OperationFlags, [], IchorContext>({
     aliases: { f: 'file', y: 'yes', o: 'output' },
   },
   docs: docsOf(
-    'Fail the VIP over, and measure the downtime of the Kubernetes API',
-    'The control plane that holds the VIP releases it, as before a reboot, and keeps running. Connections through the VIP break. After a power cut, a failover takes longer: up to a minute.',
-    'The node gets its config back at the end, even after Ctrl-C. If this computer fails, Talos restores the config within three minutes. With kube-vip, the drill deletes its pod instead.',
-    'Exit code 0: another control plane serves the VIP. 1: invalid input. 2: --dry-run found work. 3: no node took over the VIP. 4: refused. 5: unreachable. 130: interrupted.',
+    'Trigger a VIP failover, and measure the downtime of the Kubernetes API',
+    'The control plane that holds the VIP releases it and keeps running. Connections through the VIP are dropped. A failover after a real power cut takes longer, up to a minute.',
+    'Ichor restores the node’s config at the end, even after Ctrl-C. If this computer fails, Talos restores it within three minutes. With kube-vip, the drill deletes the kube-vip pod instead.',
+    'Exit code 0: another control plane serves the VIP. 1: invalid input. 2: --dry-run found changes. 3: no node took over the VIP. 4: refused. 5: unreachable. 130: interrupted.',
   ),
 });
 
@@ -30,8 +31,8 @@ const node = buildCommand<OperationFlags, [string], IchorContext>({
   docs: docsOf(
     'Reboot a node without a drain, and measure how the cluster recovers',
     'The node boots through its firmware, as after a power cut. Its pods are not evicted, and PodDisruptionBudgets do not apply. Ichor first checks quorum, storage and gates, as for `ichor reboot`.',
-    'It reports how long the endpoint was down, the Node was NotReady and pods were Pending.',
-    'Exit code 0: the node is back. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'The report shows how long the endpoint was down, the Node was NotReady and pods were Pending.',
+    RUN_EXIT_CODES,
   ),
 });
 

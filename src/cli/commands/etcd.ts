@@ -5,6 +5,7 @@ import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { operationFlags, runs, type OperationFlags } from './operation.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 
 export interface EtcdFlags extends FileFlags, OutputFlags, WorldFlags {}
 
@@ -16,7 +17,7 @@ const status = buildCommand<EtcdFlags, [], IchorContext>({
   loader: async () => (await import('./etcd.run.ts')).runEtcdStatus,
   parameters: { flags: { ...fileFlag, ...worldFlag, ...outputFlag }, aliases: { f: 'file', o: 'output' } },
   docs: docsOf(
-    'Show the members of etcd: leader, database size and quota, lag',
+    'Show the etcd members, with the leader, database sizes, quota and lag',
     'LAG is the number of log entries that a member has not applied yet. The command needs neither quorum nor the Kubernetes API.',
     'Exit code 0: all members are healthy. 3: a member is unreachable, has no leader, or has raised an alarm. 5: no member is reachable.',
   ),
@@ -32,9 +33,9 @@ const alarms = buildCommand<AlarmsFlags, [], IchorContext>({
     aliases: { f: 'file', y: 'yes', o: 'output' },
   },
   docs: docsOf(
-    'List the alarms of etcd, or clear NOSPACE',
-    '--clear is refused while CORRUPT is listed, and when the data itself fills the quota.',
-    'Exit code 0: no alarm is left. 2: with --dry-run. 3: there is an alarm. 4: refused. 5: not reachable.',
+    'List etcd alarms, or clear NOSPACE',
+    'Ichor refuses --clear if there is a CORRUPT alarm, or if the data would still fill the quota after defragmentation.',
+    'Exit code 0: no alarms remain. 2: --dry-run found changes. 3: an alarm is active. 4: refused. 5: unreachable.',
   ),
 });
 
@@ -43,12 +44,12 @@ const defrag = buildCommand<OperationFlags, [], IchorContext>({
   parameters: { flags: operationFlags, aliases: { f: 'file', y: 'yes', o: 'output' } },
   docs: docsOf(
     'Defragment the database of each etcd member',
-    'Members are defragmented one at a time, the leader last. Each is unavailable during its turn, so all must be healthy. It also works during an etcd alarm; `ichor etcd alarms --clear` also clears the alarm.',
-    'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'Ichor defragments one member at a time, the leader last. A member is unavailable during its turn, so all members must be healthy. This works during an etcd alarm, but only `ichor etcd alarms --clear` clears the alarm.',
+    RUN_EXIT_CODES,
   ),
 });
 
 export const etcdRoutes = buildRouteMap({
   routes: { status, defrag, alarms },
-  docs: docsOf(BRIEFS.etcd, 'For the other etcd commands of talosctl: `ichor talosctl NODE -- etcd members`.'),
+  docs: docsOf(BRIEFS.etcd, 'For other etcd commands, use talosctl, as in `ichor talosctl NODE -- etcd members`.'),
 });

@@ -16,7 +16,7 @@ export const eventsCommand = buildCommand<LogsFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.events,
-    'Events are boot, upgrade and reset sequences, service states and address changes since the last boot. Times are UTC.',
-    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node. 3: the node refused. 5: unreachable.',
+    'Events include boot, upgrade and reset sequences, service states and address changes since the last boot. Times are in UTC.',
+    'Exit code 0: success, or --follow was interrupted. 1: no such node. 3: the node refused the request. 5: unreachable.',
   ),
 });

@@ -26,7 +26,7 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
       factory: {
         kind: 'parsed',
         parse: String,
-        brief: 'The Image Factory to ask for an unknown schematic id',
+        brief: 'The Image Factory in which to look up an unknown schematic id',
         optional: true,
         placeholder: 'URL',
       },
@@ -49,8 +49,8 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
   },
   docs: docsOf(
     BRIEFS.explain,
-    'TERM is a key of the cluster file, the rule of a finding, a consent, a feature, a hardware profile, an extension, a kernel argument, a Talos document or field, or a schematic id.',
-    'These terms print lists: keys, rules, consents, features, hardware, extensions, arguments, documents.',
-    'With a node and a PATH such as `UserVolumeConfig/data.provisioning.maxSize`, it shows the value, the file and line that set it, and what it overrode.',
+    'TERM can be a cluster file key, the rule name of an error or warning, a --confirm action, a feature, a hardware profile, an extension, a kernel argument, a Talos document or field, or a schematic id.',
+    'To list the available terms, pass keys, rules, consents, features, hardware, extensions, arguments or documents.',
+    'With a node and a PATH such as `UserVolumeConfig/data.provisioning.maxSize`, Ichor shows the value, the file and line that set it, and the values it overrode.',
   ),
 });

@@ -14,7 +14,7 @@ export const alerts = buildCommand<ExportAlertsFlags, [], IchorContext>({
       for: {
         kind: 'enum',
         values: ['prometheus', 'operator'],
-        brief: 'A rule file, or a PrometheusRule for the Prometheus Operator',
+        brief: 'The format: a rule file, or a PrometheusRule for the Prometheus Operator',
         default: 'prometheus',
       },
     },

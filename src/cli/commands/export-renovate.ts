@@ -12,7 +12,7 @@ export const renovate = buildCommand<FileFlags, [string?], IchorContext>({
   parameters,
   docs: docsOf(
     'Print a Renovate config for the versions in cluster files',
-    'The config works for any cluster, and finds each version by its `# renovate:` comment. Comments that your file lacks are listed on standard error.',
+    'The config works for any cluster, and finds each version by its `# renovate:` comment. Ichor lists any comments missing from your file on standard error.',
   ),
 });
 
@@ -21,6 +21,6 @@ export const workflow = buildCommand<FileFlags, [string?], IchorContext>({
   parameters,
   docs: docsOf(
     'Print a GitHub Actions workflow that checks pull requests',
-    'The workflow checks the cluster file and shows its plan, without secrets or access to the nodes. It includes other clusters that share a file with its versions.',
+    'The workflow checks the cluster file and shows its plan, without secrets or access to the nodes. It also covers other clusters that take their versions from the same file.',
   ),
 });

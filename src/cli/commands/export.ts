@@ -33,8 +33,8 @@ const configs = buildCommand<ExportFlags, [string?], IchorContext>({
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'The directory to write to (mode 0600: the files hold secrets)',
-        placeholder: 'FOLDER',
+        brief: 'The output directory. The files contain secrets and get mode 0600',
+        placeholder: 'DIR',
       },
       ...outputFlag,
     },
@@ -43,7 +43,7 @@ const configs = buildCommand<ExportFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Write one plain machine config per node, for use without Ichor',
-    'It writes NODE.yaml for `talosctl apply-config`, and a README.md on how to continue with talosctl. The secrets bundle already has the format of talosctl.',
+    'Ichor writes NODE.yaml for `talosctl apply-config`, and a README.md that explains how to continue with talosctl. The secrets bundle is already in talosctl’s format.',
   ),
 });
 
@@ -63,7 +63,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
     flags: {
       ...fileFlag,
       ...nodeFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The output directory', placeholder: 'DIR' },
       server: {
         kind: 'parsed',
         parse: String,
@@ -81,7 +81,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
       for: {
         kind: 'enum',
         values: ['http', 'matchbox'],
-        brief: 'What serves the folder: any HTTP server, or matchbox (groups and profiles)',
+        brief: 'The server for the directory: any HTTP server, or matchbox (groups and profiles)',
         default: 'http',
       },
       download: {
@@ -105,9 +105,9 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Write netboot files for your own HTTP and DHCP servers',
-    'It writes an iPXE script per MAC (or matchbox groups and profiles), and config for dnsmasq, ISC dhcpd and Kea. README.md says where each file goes.',
-    'It writes no machine config and no secret. Machines wait in maintenance mode for `ichor apply`, or fetch their config from --config-server.',
-    'It removes its own outdated files, and leaves other files alone.',
+    'Ichor writes an iPXE script for each MAC (or matchbox groups and profiles), and configs for dnsmasq, ISC dhcpd and Kea. README.md explains where each file goes.',
+    'The files contain no machine configs or secrets. Machines wait in maintenance mode for `ichor apply`, or fetch their config from --config-server.',
+    'Ichor removes its own outdated files from the directory, and leaves other files alone.',
   ),
 });
 
@@ -128,7 +128,7 @@ const balancer = buildCommand<ExportBalancerFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Print an HAProxy or nginx config for the Kubernetes API',
-    'Use it if the endpoint is an external load balancer (`outside`). The backends are the control planes in the cluster file, so export the config again before a control plane joins and after one leaves. It holds no secret.',
+    'Use this if the endpoint is an external load balancer (`outside`). The backends are the control planes in the cluster file, so export the config again before a control plane joins and after one leaves. The config contains no secrets.',
   ),
 });
 
@@ -162,7 +162,7 @@ const gitops = buildCommand<ExportGitOpsFlags, [string?], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The output directory', placeholder: 'DIR' },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },
@@ -170,7 +170,7 @@ const gitops = buildCommand<ExportGitOpsFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Write files to install the GitOps tool by hand',
-    'It writes what `ichor apply` would install: values or manifests, the first sync, and a script. The script reads secrets from environment variables.',
+    'Ichor writes the values or manifests that `ichor apply` would install, the objects for the first sync, and an install script. The script reads secrets from environment variables.',
   ),
 });
 
@@ -186,9 +186,9 @@ const feature = buildCommand<ExportFeatureFlags, [string], IchorContext>({
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'The directory to write to (default: print the files)',
+        brief: 'The output directory (default: print the files)',
         optional: true,
-        placeholder: 'FOLDER',
+        placeholder: 'DIR',
       },
       ...outputFlag,
     },
@@ -225,7 +225,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
       for: {
         kind: 'enum',
         values: INSTRUCTION_FORMATS,
-        brief: 'The format: copilot and cursor get front matter',
+        brief: 'The format. The copilot and cursor formats include front matter',
         default: 'agents',
       },
       append: { kind: 'boolean', brief: 'Append to a file that Ichor did not write', default: false },
@@ -235,7 +235,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
   },
   docs: docsOf(
     'Write a page about this cluster for colleagues and coding agents',
-    'The page has the rules of Talos, the commands, and the nodes. In an existing file, Ichor replaces only the section that it wrote. A file without that section needs --append.',
+    'The page covers how to work with Talos, the commands to use, and the nodes. In an existing file, Ichor replaces only the section that it wrote. If the file has no such section, pass --append.',
   ),
 });
 
@@ -256,5 +256,5 @@ export const exportRoutes = buildRouteMap({
     workflow,
   },
   defaultCommand: 'configs',
-  docs: docsOf(BRIEFS.export, 'Without a subcommand, it runs `ichor export configs`.'),
+  docs: docsOf(BRIEFS.export, 'The default subcommand is `ichor export configs`.'),
 });

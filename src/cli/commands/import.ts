@@ -4,6 +4,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import { IMPORT_RESULTS } from '../shared-help.ts';
 
 export interface ImportFlags extends OutputFlags {
   readonly to?: string;
@@ -48,13 +49,13 @@ const importFlags = {
   to: {
     kind: 'parsed',
     parse: String,
-    brief: 'Write the cluster file here (default: print it)',
+    brief: 'The cluster file to write (default: standard output)',
     optional: true,
     placeholder: 'cluster.yaml',
   },
   force: {
     kind: 'boolean',
-    brief: 'Overwrite the file of --to, unless it is an input, a config or a credential',
+    brief: 'Overwrite the --to file, unless it is an input file, a config or a credential',
     default: false,
   },
   reveal: {
@@ -67,7 +68,7 @@ const importFlags = {
 
 const projectFlags = {
   ...importFlags,
-  offline: { kind: 'boolean', brief: 'Do not ask the Image Factory which extensions a schematic has', default: false },
+  offline: { kind: 'boolean', brief: 'Do not look up the extensions of schematics in the Image Factory', default: false },
 } as const;
 
 function textFlag(brief: string, placeholder: string) {
@@ -78,11 +79,11 @@ function listFlag(brief: string, placeholder: string = 'FILE') {
   return { ...textFlag(brief, placeholder), variadic: ',' } as const;
 }
 
-const age = listFlag('Encrypt the secrets for these public keys, not for those of .sops.yaml', 'age1…');
+const age = listFlag('The age public keys to encrypt for (default: those in .sops.yaml)', 'age1…');
 
 const ownKey = {
   kind: 'boolean',
-  brief: 'Encrypt for your own age key, created if you have none',
+  brief: 'Encrypt for your own age key, creating one if needed',
   optional: true,
   withNegated: false,
 } as const;
@@ -90,14 +91,11 @@ const ownKey = {
 const secretsTo = {
   kind: 'parsed',
   parse: String,
-  brief: 'Also extract the secrets bundle from a control plane’s config, and write it here, encrypted',
+  brief: 'Also extract the secrets bundle from a control plane’s config into this encrypted file',
   optional: true,
   placeholder: 'secrets.sops.yaml',
 } as const;
 
-const COMMON_IMPORT_HELP = [
-  'Anything that cannot be converted is listed on standard error, with its location and the reason. It does not change the old files or contact a node. The exit code is 1 if the new file has errors to fix.',
-];
 
 const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
   loader: async () => (await import('./import-cluster.run.ts')).runImportCluster,
@@ -111,10 +109,10 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       endpoints: listFlag('Control planes to query, instead of the talosconfig’s endpoints', 'ADDRESS'),
       nodes: listFlag('Additional nodes to import, if discovery does not find them', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Skip nodes that do not answer', default: false },
-      proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
+      proxmox: textFlag('Look up each VM’s id and host on this Proxmox VE server, using $PROXMOX_TOKEN', 'URL'),
       proxmoxFingerprint: textFlag('The fingerprint of a self-signed Proxmox certificate', 'SHA256'),
-      to: textFlag('Write the cluster file here; - prints it (default: cluster.yaml)', 'FILE'),
-      secretsTo: textFlag('Write the secrets bundle here (default: secrets.sops.yaml beside the cluster file)', 'FILE'),
+      to: textFlag('The cluster file to write, or - for standard output (default: cluster.yaml)', 'FILE'),
+      secretsTo: textFlag('The secrets bundle to write (default: secrets.sops.yaml next to the cluster file)', 'FILE'),
       age,
       ownKey,
       force: importFlags.force,
@@ -124,9 +122,9 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
     aliases: { o: 'output', e: 'endpoints', n: 'nodes' },
   },
   docs: docsOf(
-    'Write the cluster file and secrets bundle of a running cluster',
-    'It finds the nodes through Talos discovery, etcd and Kubernetes, and reads the machine config, image, MAC and system disk of each. Shared settings become classes.',
-    'Secrets are encrypted for the keys in .sops.yaml or --age. It changes nothing on the nodes.',
+    'Create a cluster file and secrets bundle from a running cluster',
+    'Ichor finds the nodes through Talos discovery, etcd and Kubernetes, and reads each node’s machine config, image, MAC and system disk. Settings that nodes share become classes.',
+    'Secrets are encrypted for the keys in .sops.yaml or --age. The nodes are not changed.',
   ),
 });
 
@@ -137,7 +135,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
       ...projectFlags,
       envFile: listFlag('Variable files, as for `talhelper genconfig --env-file` (default: talenv.yaml …)'),
       secretFile: listFlag(
-        'The secrets, as `talhelper genconfig --secret-file` takes them (default: talsecret.yaml …)',
+        'Secret files, as for `talhelper genconfig --secret-file` (default: talsecret.yaml …)',
       ),
     },
     aliases: { o: 'output' },
@@ -145,7 +143,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
       kind: 'tuple',
       parameters: [
         {
-          brief: 'talconfig.yaml or its directory (default: here)',
+          brief: 'talconfig.yaml or its directory (default: the current directory)',
           parse: String,
           optional: true,
           placeholder: 'PATH',
@@ -155,9 +153,9 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
   },
   docs: docsOf(
     'Convert a talhelper project',
-    'It reads talconfig.yaml, talenv files, patches and manifests as talhelper does, and decrypts SOPS files with your key. The new file refers to your patch files and to talsecret.sops.yaml.',
-    'It then compares its machine configs with talhelper’s, and lists each difference with the reason.',
-    ...COMMON_IMPORT_HELP,
+    'Ichor reads talconfig.yaml, talenv files, patches and manifests as talhelper does, and decrypts SOPS files with your key. The new file refers to your patch files and to talsecret.sops.yaml.',
+    'Ichor then compares its machine configs with talhelper’s, and explains each difference.',
+    IMPORT_RESULTS,
   ),
 });
 
@@ -170,7 +168,7 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
       kind: 'tuple',
       parameters: [
         {
-          brief: 'topf.yaml or its directory (default: here)',
+          brief: 'topf.yaml or its directory (default: the current directory)',
           parse: String,
           optional: true,
           placeholder: 'PATH',
@@ -180,9 +178,9 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Convert a topf project',
-    'It reads topf.yaml and its patches as topf does, and decrypts SOPS files with your key. The new file refers to your patch files and secrets bundle, and has the rendered templates.',
-    'Other encrypted values go to variables.sops.yaml, and `env` and `ref+…` become secret references. It never runs the project’s programs.',
-    ...COMMON_IMPORT_HELP,
+    'Ichor reads topf.yaml and its patches as topf does, and decrypts SOPS files with your key. The new file refers to your patch files and secrets bundle, and contains the rendered templates.',
+    'Other encrypted values are written to variables.sops.yaml, and `env` and `ref+…` become secret references. The project’s programs are never run.',
+    IMPORT_RESULTS,
   ),
 });
 
@@ -203,8 +201,8 @@ const talosctlCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
   },
   docs: docsOf(
     'Convert machine configs, such as those of `talosctl gen config`',
-    'It reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. Differences between nodes become per-node patches. Secrets stay out of the cluster file; --secrets-to extracts them.',
-    ...COMMON_IMPORT_HELP,
+    'Ichor reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. Differences between nodes become per-node patches. Secrets are left out of the cluster file. Use --secrets-to to extract them.',
+    IMPORT_RESULTS,
   ),
 });
 
@@ -215,7 +213,7 @@ const nodesCommand = buildCommand<ImportFlags, [string], IchorContext>({
     aliases: { o: 'output' },
     positional: { kind: 'tuple', parameters: [{ brief: 'The nodes.json', parse: String, placeholder: 'FILE' }] },
   },
-  docs: docsOf('Convert a nodes.json with each machine’s name, role, address and MAC', ...COMMON_IMPORT_HELP),
+  docs: docsOf('Convert a nodes.json with each machine’s name, role, address and MAC', IMPORT_RESULTS),
 });
 
 const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>({
@@ -234,7 +232,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
         {
           brief: 'The data directory, with groups/, profiles/ and optionally assets/',
           parse: String,
-          placeholder: 'FOLDER',
+          placeholder: 'DIR',
         },
       ],
     },
@@ -243,7 +241,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
     'Convert the groups, profiles and machine configs of matchbox',
     'Each group with a MAC, UUID or serial number becomes a node, with the Talos version and kernel arguments of its profile. Configs under assets/ are converted as by `ichor import talosctl`.',
     'Machines then wait in maintenance mode instead of fetching a config. `ichor export netboot --for matchbox` writes the groups and profiles for that.',
-    ...COMMON_IMPORT_HELP,
+    IMPORT_RESULTS,
   ),
 });
 
@@ -256,7 +254,7 @@ const terraformCommand = buildCommand<ImportConfigsFlags, [string], IchorContext
       kind: 'tuple',
       parameters: [
         {
-          brief: 'The output of `terraform show -json`; - for standard input',
+          brief: 'The output of `terraform show -json`, or - for standard input',
           parse: String,
           placeholder: 'state.json',
         },
@@ -265,9 +263,9 @@ const terraformCommand = buildCommand<ImportConfigsFlags, [string], IchorContext
   },
   docs: docsOf(
     'Convert the state of Terraform’s siderolabs/talos provider',
-    'Terraform keeps managing Proxmox VMs; the cluster file only describes them. It prints the `terraform state rm` commands and the resources to delete, so that Terraform no longer changes the nodes.',
-    'The state holds the cluster’s secrets: delete the JSON file afterwards, or pipe it in.',
-    ...COMMON_IMPORT_HELP,
+    'Terraform keeps managing Proxmox VMs, and the cluster file only describes them. To stop Terraform from changing the nodes, run the `terraform state rm` commands that Ichor prints, and delete the resources that it lists.',
+    'The state contains the cluster’s secrets, so pipe it in or delete the JSON file afterwards.',
+    IMPORT_RESULTS,
   ),
 });
 
@@ -276,7 +274,7 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
   parameters: {
     flags: {
       ...fileFlag,
-      dryRun: { kind: 'boolean', brief: 'Show what would be written, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'Show the changes without writing them', default: false },
       ...worldFlag,
       ...outputFlag,
     },
@@ -284,7 +282,7 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then the settings to import, named as in the plan (default: all that the cluster file lacks)',
+        brief: 'The node, followed by the settings to import as the plan shows them (default: all that are missing from the cluster file)',
         parse: String,
         placeholder: 'NODE SETTING',
       },
@@ -292,8 +290,8 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     },
   },
   docs: docsOf(
-    'Copy settings that were made on a node into the cluster file',
-    'Each setting becomes a patch of that node. Secrets are never written: it lists them, and you add secret references.',
+    'Copy manual changes on a node into the cluster file',
+    'Each setting becomes a patch for that node. Ichor never writes secrets to the file. It lists them so that you can add secret references.',
   ),
 });
 

@@ -5,6 +5,7 @@ import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
+import { REPLACING_CONTEXTS } from '../shared-help.ts';
 
 export interface ClientConfigFlags extends FileFlags, OutputFlags {
   readonly print: boolean;
@@ -29,8 +30,6 @@ function parseDays(text: string): number {
   return days;
 }
 
-const REPLACING =
-  'The cluster is contacted only to replace an existing entry that has a different CA. Ichor then keeps a copy of the old file, and never replaces working credentials with broken ones.';
 
 const flags = {
   ...fileFlag,
@@ -38,7 +37,7 @@ const flags = {
   to: {
     kind: 'parsed',
     parse: String,
-    brief: "The file to merge into (default: the user's own); - prints it",
+    brief: 'The file to merge into, or - for standard output (default: your own config)',
     optional: true,
     placeholder: 'FILE',
   },
@@ -65,7 +64,7 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
       group: {
         kind: 'parsed',
         parse: String,
-        brief: 'Give only the rights that RBAC binds to these groups',
+        brief: 'Use these RBAC groups instead of admin rights',
         optional: true,
         variadic: ',',
         placeholder: 'GROUP',
@@ -73,13 +72,13 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
       user: {
         kind: 'parsed',
         parse: String,
-        brief: "The user's name in RBAC and the audit log (default: that of --group)",
+        brief: 'The user name for RBAC and the audit log (default: the name of --group)',
         optional: true,
         placeholder: 'NAME',
       },
       controlPlanes: {
         kind: 'boolean',
-        brief: 'Add a context for each control plane, for when the endpoint is down',
+        brief: 'Add a context for each control plane, to use when the endpoint is down',
         default: false,
       },
     },
@@ -88,8 +87,8 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
   },
   docs: docsOf(
     BRIEFS.kubeconfig,
-    'It creates the credentials from the secrets. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one. With --group or --user it is added as USER@CLUSTER, and the current context stays.',
-    REPLACING,
+    'Ichor creates the credentials from the secrets bundle, merges the context into $KUBECONFIG or ~/.kube/config, and switches to it. With --group or --user, the context is called USER@CLUSTER and your current context does not change.',
+    REPLACING_CONTEXTS,
   ),
 });
 
@@ -101,7 +100,7 @@ export const talosconfigCommand = buildCommand<TalosconfigFlags, [string?], Icho
       role: {
         kind: 'parsed',
         parse: String,
-        brief: 'Give only these roles, such as os:reader (default os:admin)',
+        brief: 'The Talos roles to grant, such as os:reader (default os:admin)',
         optional: true,
         variadic: ',',
         placeholder: 'ROLE',
@@ -112,7 +111,7 @@ export const talosconfigCommand = buildCommand<TalosconfigFlags, [string?], Icho
   },
   docs: docsOf(
     BRIEFS.talosconfig,
-    'It creates the credentials from the secrets. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one. With --role it is added as ROLE@CLUSTER, and the current context stays.',
-    REPLACING,
+    'Ichor creates the credentials from the secrets bundle, merges the context into $TALOSCONFIG or ~/.talos/config, and switches to it. The endpoints are the control planes, never the VIP. With --role, the context is called ROLE@CLUSTER and your current context does not change.',
+    REPLACING_CONTEXTS,
   ),
 });

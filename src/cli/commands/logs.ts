@@ -17,7 +17,7 @@ export const followFlags = {
   tail: {
     kind: 'parsed',
     parse: parseCount,
-    brief: 'Begin with the last COUNT lines (default: all)',
+    brief: 'Start with the last COUNT lines (default: all)',
     optional: true,
     placeholder: 'COUNT',
   },
@@ -49,7 +49,7 @@ export const logsCommand = buildCommand<LogsFlags, [string, string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.logs,
-    'It reads from the Talos API, so it works without Kubernetes. Control characters are escaped.',
-    'Exit code 0: printed, or interrupted with --follow. 1: there is no such node or log. 3: the node refused. 5: unreachable.',
+    'Logs come from the Talos API, so this works without Kubernetes. Control characters are escaped.',
+    'Exit code 0: success, or --follow was interrupted. 1: no such node or log. 3: the node refused the request. 5: unreachable.',
   ),
 });

@@ -27,8 +27,8 @@ export interface RebootingFlags extends OperationFlags {
 export const operationFlags = {
   ...fileFlag,
   ...confirmFlag,
-  yes: { kind: 'boolean', brief: 'Do not ask before starting', default: false },
-  dryRun: { kind: 'boolean', brief: 'Only show what would be done', default: false },
+  yes: { kind: 'boolean', brief: 'Approve the plan without asking', default: false },
+  dryRun: { kind: 'boolean', brief: 'Show the plan without running it', default: false },
   ...verboseFlag,
   ...worldFlag,
   ...outputFlag,
@@ -40,7 +40,7 @@ export const rebootingFlags = {
   rebootMode: {
     kind: 'enum',
     values: ['default', 'powercycle'],
-    brief: 'With powercycle, reboots and upgrades go through the firmware instead of kexec',
+    brief: 'Use powercycle to reboot through the firmware instead of kexec, including during upgrades',
     optional: true,
   },
 } as const;

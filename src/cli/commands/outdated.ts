@@ -30,7 +30,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
       patch: { kind: 'boolean', brief: 'Consider only patch releases as updates', default: false },
       offline: {
         kind: 'boolean',
-        brief: 'Use no network or secrets, only previously known versions',
+        brief: 'Use only previously known versions, without network access or secrets',
         default: false,
       },
       ...worldFlag,
@@ -41,15 +41,15 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
       kind: 'array',
       parameter: {
         parse: String,
-        brief: 'Only these: talos, kubernetes, or an add-on such as cilium',
+        brief: 'The components to check: talos, kubernetes, or an add-on such as cilium',
         placeholder: 'COMPONENT',
       },
     },
   },
   docs: docsOf(
     BRIEFS.outdated,
-    'For each component it shows the running version, the version in the cluster file, the newest patch release, and the newest version compatible with the other components. It never changes the cluster.',
-    'If the cluster answers, it also says whether it is ready for the newest patch release and the next minor of Talos and of Kubernetes, or what blocks them. With --talosconfig that needs no cluster file, and stores no secret.',
+    'For each component, Ichor shows the running version, the version in the cluster file, the newest patch release, and the newest version that is compatible with the other components. The cluster is never changed.',
+    'If the cluster is reachable, Ichor also checks whether anything blocks the newest patch release or the next minor version of Talos and Kubernetes. With --talosconfig, no cluster file is needed and no secrets are stored.',
     'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make this or another cluster file invalid.',
   ),
 });

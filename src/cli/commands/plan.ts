@@ -33,7 +33,7 @@ export const confirmFlag = {
   confirm: {
     kind: 'parsed',
     parse: String,
-    brief: 'Consent to an action that the plan lists, such as reboot:cp-1 or erase:w-1/sdb',
+    brief: 'Allow a disruptive or destructive action in the plan, such as reboot:cp-1 or erase:w-1/sdb',
     optional: true,
     variadic: ',',
     placeholder: 'ACTION:SUBJECT',
@@ -49,7 +49,7 @@ export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
       ...confirmFlag,
       prune: {
         kind: 'boolean',
-        brief: 'Plan as for `ichor apply --prune`',
+        brief: 'Show what `ichor apply --prune` would do',
         default: false,
       },
       out: {
@@ -61,7 +61,7 @@ export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
       },
       offline: {
         kind: 'boolean',
-        brief: 'Plan without network or secrets, from --observation or --since',
+        brief: 'Plan from --observation or --since, without network access or secrets',
         default: false,
       },
       observation: {
@@ -90,7 +90,7 @@ export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
       output: {
         ...outputFlag.output,
         values: ['text', 'json', 'markdown'],
-        brief: 'Output format; markdown is for a pull request comment',
+        brief: 'Output format. Use markdown for a pull request comment',
       },
       ...detailsFlag,
     },
@@ -99,7 +99,7 @@ export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.plan,
-    'It reads every machine and changes nothing. Before `ichor secrets generate` it uses temporary secrets, so --out is not available.',
-    'Exit code 0: nothing to do. 2: something to do, or a running config differs. 1: invalid input. 4: the plan has an error, or `apply` would stop for a certain failure. 5: no node is reachable.',
+    'Ichor reads every machine and changes nothing. Until you run `ichor secrets generate`, the plan uses temporary secrets and cannot be saved with --out.',
+    'Exit code 0: no changes. 1: invalid input. 2: changes are pending, or a running config differs. 4: the plan has an error, or `apply` would refuse a step that is certain to fail. 5: no node is reachable.',
   ),
 });

@@ -7,6 +7,7 @@ import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
 import { nodeParameter } from '../node-argument.ts';
 import { operationFlags, runs, type OperationFlags } from './operation.ts';
+import { POWER_CHECKS } from '../shared-help.ts';
 
 export interface PowerStatusFlags extends FileFlags, OutputFlags, WorldFlags {}
 
@@ -31,8 +32,6 @@ const cutFlags = {
   force: { kind: 'boolean', brief: 'Skip the drain, and do not wait for the node’s current operation', default: false },
 } as const;
 
-const GUARDS =
-  'A running node is drained first, and the command is refused if etcd would lose quorum or the device controls another machine.';
 
 const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   loader: async () => (await import('./power-status.run.ts')).runPowerStatus,
@@ -43,7 +42,7 @@ const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Show the power state that BMCs and smart plugs report',
-    'It asks only these devices, and needs neither Talos nor Kubernetes. It fails if a device cannot be read or controls the wrong machine.',
+    'Ichor queries only the power devices, so this works without Talos or Kubernetes. The command fails if a device cannot be read or controls the wrong machine.',
   ),
 });
 
@@ -66,7 +65,7 @@ const off = buildCommand<OffFlags, [string], IchorContext>({
     aliases,
     positional,
   },
-  docs: docsOf('Cut the power of a machine', 'For a reachable node, `ichor shutdown` is gentler.', GUARDS),
+  docs: docsOf('Cut the power of a machine', 'If the node is reachable, prefer `ichor shutdown`.', POWER_CHECKS),
 });
 
 const cycle = buildCommand<CutFlags, [string], IchorContext>({
@@ -75,7 +74,7 @@ const cycle = buildCommand<CutFlags, [string], IchorContext>({
   docs: docsOf(
     'Cut the power, wait, and power on again',
     'The machine stays off for `power.offTime`. The command ends when Talos is reachable after the reboot.',
-    GUARDS,
+    POWER_CHECKS,
   ),
 });
 
@@ -89,7 +88,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
       from: {
         kind: 'enum',
         values: ['pxe', 'http', 'usb', 'cd', 'disk', 'bios'],
-        brief: 'The boot source; cd is virtual media',
+        brief: 'The boot source, where cd means virtual media',
         default: 'pxe',
       },
       url: {
@@ -102,7 +101,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
       },
       wipe: {
         kind: 'boolean',
-        brief: 'Wipe the system disk of a dead node; needs `ichor serve netboot`',
+        brief: 'Wipe the system disk of a dead node. Requires `ichor serve netboot`',
         default: false,
       },
     },
@@ -111,8 +110,8 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Restart a machine with a one-time boot source',
-    'The command ends when Talos is reachable. Then, even after a failure, the boot override is cleared and the ISO is ejected.',
-    GUARDS,
+    'The command waits until Talos is reachable. Ichor then clears the boot override and ejects the ISO, even if the boot failed.',
+    POWER_CHECKS,
   ),
 });
 

@@ -6,14 +6,11 @@ import { docsOf } from '../docs.ts';
 import { operationFlags, rebootingFlags, runs, type OperationFlags, type RebootingFlags } from './operation.ts';
 import { nodeParameter } from '../node-argument.ts';
 import { IchorError } from '../../base/errors.ts';
+import { DOWNTIME_CHECKS, RUN_EXIT_CODES } from '../shared-help.ts';
 
 const aliases = { f: 'file', y: 'yes', o: 'output' } as const;
 const positional = { kind: 'tuple', parameters: [nodeParameter] } as const;
 
-const GATES =
-  'It waits while another control plane is down or another run disrupts nodes, and refuses if etcd would lose quorum. If the node is the only control plane, it needs `--confirm reboot:NODE`, or `stop:NODE` for a shutdown.';
-const CODES =
-  'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.';
 
 interface RebootFlags extends RebootingFlags {
   readonly all: boolean;
@@ -27,16 +24,16 @@ export const rebootCommand = buildCommand<RebootFlags, [string?], IchorContext>(
   parameters: {
     flags: {
       ...rebootingFlags,
-      all: { kind: 'boolean', brief: 'Reboot all nodes in turn, in the order of an upgrade', default: false },
+      all: { kind: 'boolean', brief: 'Reboot all nodes in turn, in the same order as an upgrade', default: false },
     },
     aliases,
     positional: { kind: 'tuple', parameters: [{ ...nodeParameter, optional: true }] },
   },
   docs: docsOf(
     BRIEFS.reboot,
-    GATES,
-    'The node is cordoned and drained first. It is uncordoned when it has rejoined etcd and Kubernetes.',
-    CODES,
+    DOWNTIME_CHECKS,
+    'Ichor cordons and drains the node first, and uncordons it after it has rejoined etcd and Kubernetes.',
+    RUN_EXIT_CODES,
   ),
 });
 
@@ -45,9 +42,9 @@ export const rollbackCommand = buildCommand<OperationFlags, [string], IchorConte
   parameters: { flags: operationFlags, aliases, positional },
   docs: docsOf(
     BRIEFS.rollback,
-    'Use it after a failed upgrade. A second rollback returns to the newer version. The machine config stays, so the older Talos must understand it.',
-    GATES,
-    CODES,
+    'Use this after a failed upgrade. A second rollback returns to the newer version. The machine config is not rolled back, so it must be valid for the older Talos.',
+    DOWNTIME_CHECKS,
+    RUN_EXIT_CODES,
   ),
 });
 
@@ -76,9 +73,9 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.shutdown,
-    GATES,
-    'The node is drained first; --all only gives pods 30 seconds to release their network volumes. The command ends when the node is no longer reachable.',
-    CODES,
+    DOWNTIME_CHECKS,
+    'Ichor drains the node first. With --all there is no drain, and pods get 30 seconds to release their network volumes. The command ends when the node is no longer reachable.',
+    RUN_EXIT_CODES,
   ),
 });
 

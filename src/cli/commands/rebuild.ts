@@ -25,13 +25,13 @@ const wipeFlags = {
   node: {
     kind: 'parsed',
     parse: String,
-    brief: 'Only this machine; the cluster keeps running',
+    brief: 'Wipe only this machine, while the cluster keeps running',
     placeholder: 'NODE',
     optional: true,
   },
   wipeDisk: {
     kind: 'boolean',
-    brief: 'Wipe the whole system disk of each bare-metal machine; it then boots from USB or the network',
+    brief: 'Wipe the whole system disk of each bare-metal machine, which must then boot from USB or the network',
     default: false,
   },
 } as const;
@@ -46,12 +46,12 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
       keep: {
         kind: 'parsed',
         parse: String,
-        brief: 'Workers that are not wiped; they reboot into the new cluster',
+        brief: 'Workers to reboot into the new cluster without wiping them',
         placeholder: 'NODES',
         optional: true,
         variadic: ',',
       },
-      again: { kind: 'boolean', brief: 'Also wipe what an unfinished rebuild created', default: false },
+      again: { kind: 'boolean', brief: 'Start over, and also wipe the nodes that an unfinished rebuild has recreated', default: false },
       submit: {
         kind: 'boolean',
         brief: 'Submit the schematics to the Image Factory, and wait for the images',
@@ -62,9 +62,9 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.rebuild,
-    'A bare-metal machine loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
-    'backup and the Secrets under `keep`, and checks images, permissions, and that each node can return to maintenance mode. It then continues as `ichor apply`.',
-    'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is already rebuilt.',
+    'A bare-metal machine loses its config and EPHEMERAL, but keeps its other volumes. A VM gets a new system disk and keeps its other disks.',
+    'Before the first wipe, Ichor backs up etcd and the Secrets under `keep`. It also checks images, permissions, and that each node can return to maintenance mode. After the wipe, it continues like `ichor apply`.',
+    'Confirm the whole cluster with `--confirm destroy:CLUSTER`, and each machine with `erase:NODE`. You can resume an interrupted rebuild from any computer by running it again. Rebuilt nodes are not wiped twice.',
   ),
 });
 
@@ -85,8 +85,8 @@ export const destroyCommand = buildCommand<DestroyFlags, [], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.destroy,
-    'A bare-metal machine loses its config and EPHEMERAL, and waits in maintenance. VMs are deleted with their data disks. Before the first wipe Ichor lists what is lost and what outlives',
-    'the cluster, and saves an etcd backup and the Secrets under `keep`. The cluster file and the secrets stay.',
-    'The whole cluster needs `--confirm destroy:CLUSTER`, each machine `erase:NODE`, and each data disk `erase:NODE/DISK`. After an interruption run it again.',
+    'A bare-metal machine loses its config and EPHEMERAL, and returns to maintenance mode. VMs are deleted with their data disks. The cluster file and the secrets are kept.',
+    'Before the first wipe, Ichor lists the data that will be lost and the data that will remain, and backs up etcd and the Secrets under `keep`.',
+    'Confirm the whole cluster with `--confirm destroy:CLUSTER`, each machine with `erase:NODE`, and each data disk with `erase:NODE/DISK`. If the command is interrupted, run it again.',
   ),
 });

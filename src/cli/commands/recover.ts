@@ -4,6 +4,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { operationFlags, type OperationFlags } from './operation.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 
 export interface RecoverFlags extends OperationFlags {
   readonly snapshot: string;
@@ -25,7 +26,7 @@ export const recoverCommand = buildCommand<RecoverFlags, [], IchorContext>({
       submit: {
         kind: 'boolean',
         brief:
-          'Submit the schematic to the Image Factory and wait for its installer, before a new machine is installed',
+          'Submit schematics to the Image Factory, and wait for the installers before installing a new machine',
         default: true,
       },
     },
@@ -33,10 +34,10 @@ export const recoverCommand = buildCommand<RecoverFlags, [], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.recover,
-    'Use it only if etcd cannot regain quorum. If the control planes can come back, bring them back instead.',
-    'It works like `ichor restore`, with the same checks and repairs, and can also start from the newest surviving database. It wipes EPHEMERAL on the control planes that have etcd data, restores etcd on one, lets the others join, and reboots the workers.',
-    'Each wiped or lost control plane needs a consent: `--confirm erase:cp-1,forget:cp-3`. A database that cannot be saved needs `skip:backup/NODE`.',
-    'After an interruption, run the same command again. The snapshot holds the cluster’s data: keep it safe.',
-    'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'Use this only if etcd cannot regain quorum. If you can bring the failed control planes back, do that instead.',
+    'Recovery runs the same checks and repairs as `ichor restore`, and can also start from the newest surviving database. Ichor wipes EPHEMERAL on the control planes that have etcd data, restores etcd on one of them, lets the others join, and reboots the workers.',
+    'Confirm each wiped or lost control plane, as in `--confirm erase:cp-1,forget:cp-3`. If a node’s database cannot be saved, add `skip:backup/NODE`.',
+    'If the command is interrupted, run it again. The snapshot contains the cluster’s data, so keep it safe.',
+    RUN_EXIT_CODES,
   ),
 });

@@ -26,7 +26,7 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
       speed: {
         kind: 'parsed',
         parse: parseSpeed,
-        brief: 'How many times faster than real time',
+        brief: 'Simulation speed, as a multiple of real time',
         default: '15',
         placeholder: 'N',
       },
@@ -49,6 +49,6 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.rehearse,
-    'It starts a simulated machine for each node, and runs `ichor apply` on them with temporary secrets. It touches nothing on your network, and leaves no files.',
+    'Ichor starts a simulated machine for each node, and runs `ichor apply` against them with temporary secrets. Nothing on your network is touched, and no files are left behind.',
   ),
 });

@@ -5,6 +5,7 @@ import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { nodeParameter } from '../node-argument.ts';
 import { operationFlags, type OperationFlags } from './operation.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 
 export interface RemoveFlags extends OperationFlags {
   readonly keepDisk: boolean;
@@ -19,10 +20,10 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
       ...operationFlags,
       keepDisk: {
         kind: 'boolean',
-        brief: 'Do not wipe the node; a worker then rejoins if it boots again',
+        brief: 'Do not wipe the node. A worker will rejoin the cluster if it boots again',
         default: false,
       },
-      deleteVm: { kind: 'boolean', brief: 'Also delete its Proxmox VM, with all disks of that VM', default: false },
+      deleteVm: { kind: 'boolean', brief: 'Also delete the node’s Proxmox VM and all its disks', default: false },
       edit: { kind: 'boolean', brief: 'Also remove the node from the cluster file', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },
@@ -30,7 +31,7 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.remove,
-    'The node is drained, leaves etcd, is wiped and powers off. Then its Node is deleted. The wipe needs `--confirm erase:NODE`, and an unreachable node needs `--confirm forget:NODE`. The node does not have to be in the file.',
-    'Exit code 0: done, or the node was already removed. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'Ichor drains the node, removes it from etcd, wipes it, powers it off and deletes its Node object. Confirm the wipe with `--confirm erase:NODE`, or use `--confirm forget:NODE` if the node is unreachable. The node does not have to be in the cluster file.',
+    RUN_EXIT_CODES,
   ),
 });

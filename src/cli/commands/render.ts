@@ -25,15 +25,15 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
         parse: String,
         brief: 'Write one file per node to this directory (mode 0600, with secrets)',
         optional: true,
-        placeholder: 'FOLDER',
+        placeholder: 'DIR',
       },
       byRole: {
         kind: 'boolean',
-        brief: 'With --to: control planes in controlplane/, workers in worker/',
+        brief: 'With --to: write control planes to controlplane/ and workers to worker/',
         default: false,
       },
       showSecrets: { kind: 'boolean', brief: 'Print secrets instead of <redacted>', default: false },
-      annotate: { kind: 'boolean', brief: 'Show beside each line where its value comes from', default: false },
+      annotate: { kind: 'boolean', brief: 'Annotate each line with the source of its value', default: false },
       heldBack: {
         kind: 'boolean',
         brief: 'Include feature settings that are normally withheld until the node is ready for them',
@@ -46,6 +46,6 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
   },
   docs: docsOf(
     BRIEFS.render,
-    'It contacts no machine. Secrets are redacted on the screen, and written in full with --to.',
+    'Ichor does not contact any machine. Secrets are redacted on the screen, but written in full with --to.',
   ),
 });

@@ -4,6 +4,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { operationFlags, runs, type OperationFlags } from './operation.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 
 export interface ResetFlags extends OperationFlags {
   readonly graceful: boolean;
@@ -19,7 +20,7 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
       ...operationFlags,
       graceful: {
         kind: 'boolean',
-        brief: 'Drain the node first; a control plane leaves etcd',
+        brief: 'Drain the node first, and remove a control plane from etcd',
         default: true,
       },
       off: { kind: 'boolean', brief: 'Power the node off afterwards instead of rebooting', default: false },
@@ -28,7 +29,7 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then what to wipe: volumes (u-data), disks (/dev/sdb) or system-disk',
+        brief: 'The node, followed by the volumes (u-data) or disks (/dev/sdb) to wipe, or system-disk',
         parse: String,
         placeholder: 'NODE [WHAT]',
       },
@@ -37,9 +38,9 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.reset,
-    'With only NODE, it wipes the config and EPHEMERAL, and the node waits in maintenance mode. Otherwise it wipes only the volumes and disks that you name.',
-    '`system-disk` also wipes every disk with a system volume. The machine then needs the network or a USB drive to boot.',
-    'Each loss needs a consent, such as `--confirm erase:w-1/sdb`. Ichor refuses to reset a control plane that etcd cannot spare.',
-    'Exit code 0: done. 1: invalid input, or there is no such disk. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'If you pass only NODE, Ichor wipes its config and EPHEMERAL, and the node returns to maintenance mode. Otherwise Ichor wipes only the volumes and disks that you specify.',
+    '`system-disk` also wipes every disk that has a system volume. The machine must then boot from the network or a USB drive.',
+    'You must confirm each wipe, as in `--confirm erase:w-1/sdb`. Ichor refuses to reset a control plane that etcd cannot do without.',
+    RUN_EXIT_CODES,
   ),
 });

@@ -6,6 +6,7 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { rebootingFlags, runs, type RebootingFlags } from './operation.ts';
+import { RUN_EXIT_CODES } from '../shared-help.ts';
 
 const CHOICES = [...SECRET_NAMES, 'all'] as const;
 
@@ -41,7 +42,7 @@ export const rotateCommand = buildCommand<
   },
   docs: docsOf(
     BRIEFS.rotate,
-    'The new secret is stored in the bundle before any node gets it. If the run is interrupted, run it again to finish. If the bundle has leaked, run `ichor rotate all`. `ichor secrets rotate` only re-encrypts a file, and changes no secret of the cluster.',
-    'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'Ichor saves the new secret in the secrets bundle before sending it to any node. If the command is interrupted, run it again to finish. If the bundle has leaked, run `ichor rotate all`. The similar `ichor secrets rotate` only re-encrypts a file, and does not change the cluster’s secrets.',
+    RUN_EXIT_CODES,
   ),
 });

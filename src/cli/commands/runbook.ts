@@ -11,7 +11,7 @@ export const runbookCommand = buildCommand<FileFlags, [string], IchorContext>({
   parameters: { flags: fileFlag, aliases: { f: 'file' }, positional: { kind: 'tuple', parameters: [nodeParameter] } },
   docs: docsOf(
     BRIEFS.runbook,
-    'The page lists the machine’s details, location, console, firmware settings and spare USB drives, and the steps to get it into maintenance mode if it becomes unreachable. It is generated from',
-    'the cluster file alone, so put any other information under `notes`. The page holds no secret.',
+    'The runbook lists the machine’s details, location, console, firmware settings and spare USB drives, and the steps to reach maintenance mode if the machine becomes unreachable.',
+    'Ichor uses only the cluster file, so put any other information under `notes`. The runbook contains no secrets.',
   ),
 });

@@ -21,7 +21,7 @@ const armFlags = {
   arm: {
     kind: 'parsed',
     parse: String,
-    brief: 'Serve each of these nodes its config once, without asking for approval',
+    brief: 'Arm these nodes: serve each its config once, without asking for approval',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',
@@ -29,7 +29,7 @@ const armFlags = {
   for: {
     kind: 'parsed',
     parse: parseWindow,
-    brief: 'How long --arm lasts',
+    brief: 'How long nodes stay armed',
     default: '30m',
     placeholder: 'TIME',
   },
@@ -43,7 +43,7 @@ const config = buildCommand<ServeConfigFlags, [string?], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'The address and port to listen on; machines must reach it',
+        brief: 'The address and port to listen on, which machines must be able to reach',
         placeholder: 'IP:PORT',
       },
       url: {
@@ -56,7 +56,7 @@ const config = buildCommand<ServeConfigFlags, [string?], IchorContext>({
       ...armFlags,
       insecureHttp: {
         kind: 'boolean',
-        brief: 'Serve without TLS: anyone on the network can read the cluster’s keys',
+        brief: 'Serve without TLS. Anyone on the network can then read the cluster’s keys',
         default: false,
       },
       ...outputFlag,
@@ -66,14 +66,14 @@ const config = buildCommand<ServeConfigFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Serve machine configs to machines that boot with `talos.config`',
-    'It first prints the kernel arguments that point a machine here; `ichor export netboot --config-server` writes them into boot scripts. They hold no secret.',
+    'On startup, Ichor prints the kernel arguments that point a machine at this server. They contain no secrets, and `ichor export netboot --config-server` writes them into boot scripts.',
     'Machines are matched to nodes by UUID, MAC and serial number. An armed node gets its config once, other nodes wait, and unknown machines never get one.',
-    'Type these while it runs:',
+    'While the server is running, you can type:',
     '  BCDF-GHJK                 give the machine that shows this code its config',
     '  maintenance BCDF-GHJK     send it to maintenance mode instead',
     '  arm NAME…                 arm these nodes',
     '',
-    'Stop it with Ctrl-C at any time: waiting machines continue when it runs again.',
+    'You can stop the server with Ctrl-C at any time. Waiting machines continue when you restart it.',
   ),
 });
 
@@ -113,7 +113,7 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
       ...armFlags,
       standalone: {
         kind: 'boolean',
-        brief: 'For a server on another computer: serve Talos to every node whose disk does not boot',
+        brief: 'For a server on a separate computer: serve Talos to every node that does not boot from its disk',
         default: false,
       },
       configPort: {
@@ -126,20 +126,20 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
       unknown: {
         kind: 'enum',
         values: ['hold', 'ignore'],
-        brief: 'What to do with machines that are not in the file: hold and list them, or ignore them',
+        brief: 'Whether to hold and list machines that are not in the cluster file, or ignore them',
         default: 'hold',
       },
       addresses: {
         kind: 'parsed',
         parse: String,
-        brief: 'Also lease addresses, on a network without a DHCP server; unknown machines get one from this range',
+        brief: 'Also act as the DHCP server on a network that has none. Unknown machines get an address from this range',
         optional: true,
         placeholder: 'FIRST-LAST',
       },
       matchbox: {
         kind: 'parsed',
         parse: String,
-        brief: 'Serve this matchbox data directory; its groups take precedence over the file',
+        brief: 'Serve this matchbox data directory. Its groups take precedence over the cluster file',
         optional: true,
         placeholder: 'DIR',
       },
@@ -163,11 +163,11 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Netboot the machines of the file with proxyDHCP, TFTP and HTTP',
-    'Your DHCP server keeps leasing addresses. Ichor tells BIOS and UEFI machines what to boot, by PXE or HTTP boot. They start Talos in memory and wait in maintenance mode for `ichor apply`. With --arm they fetch their configs and install.',
-    'It needs the age key, to ask the nodes whether they are installed. With --standalone it needs no key unless you pass --arm, and the firmware should try the disk first.',
-    'It listens on UDP 67, 69 and 4011 and TCP 8080, so it needs root, CAP_NET_BIND_SERVICE or systemd sockets (--recipe systemd). It logs each request with its answer.',
-    'Type these while it runs:',
+    'Boot the cluster’s machines over the network with proxyDHCP, TFTP and HTTP',
+    'Your DHCP server keeps assigning addresses. Ichor only tells BIOS and UEFI machines what to boot, using PXE or HTTP boot. The machines start Talos in memory and wait in maintenance mode for `ichor apply`. With --arm, they fetch their configs and install.',
+    'The server needs your age key to ask the nodes whether they are installed. With --standalone, the key is needed only for --arm, and the firmware should try the disk first.',
+    'The server listens on UDP 67, 69 and 4011 and TCP 8080, so it needs root, CAP_NET_BIND_SERVICE or systemd sockets (--recipe systemd). It logs each request and response.',
+    'While the server is running, you can type:',
     '  machines                  show each machine’s boot progress',
     '  boot NAME…                netboot these installed nodes at their next start',
     '  reinstall NAME…           the same, and erase their disks first',

@@ -17,13 +17,13 @@ export const servicesCommand = buildCommand<ServicesFlags, [string, string?], Ic
       kind: 'tuple',
       parameters: [
         nodeParameter,
-        { brief: 'Only this service, with its history', parse: String, placeholder: 'SERVICE', optional: true },
+        { brief: 'Show only this service, with its event history', parse: String, placeholder: 'SERVICE', optional: true },
       ],
     },
   },
   docs: docsOf(
     BRIEFS.services,
-    'A service without a health check shows no health. Times are UTC.',
-    'Exit code 0: printed. 1: there is no such node or service. 3: the node refused. 5: unreachable.',
+    'The HEALTH column shows - for a service without a health check. Times are in UTC.',
+    'Exit code 0: success. 1: no such node or service. 3: the node refused the request. 5: unreachable.',
   ),
 });

@@ -37,14 +37,14 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       world: {
         kind: 'parsed',
         parse: String,
-        brief: 'The world file to write, for --world of the other commands',
+        brief: 'The file to write, which other commands take as --world',
         default: 'world.json',
         placeholder: 'FILE',
       },
       speed: {
         kind: 'parsed',
         parse: parseSpeed,
-        brief: 'How many times faster than real time',
+        brief: 'Simulation speed, as a multiple of real time',
         default: '1',
         placeholder: 'N',
       },
@@ -80,7 +80,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       },
       control: {
         kind: 'boolean',
-        brief: 'Read commands from standard input, one JSON object per line; answer each on standard output',
+        brief: 'Read JSON commands from standard input, one per line, and reply on standard output',
         default: false,
       },
       realAddresses: {
@@ -112,13 +112,13 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.sim,
-    'In another terminal, set ICHOR_WORLD=world.json and run any command as on real machines. Ctrl-C stops it, and removes the world file and the state beside it.',
+    'In another terminal, set ICHOR_WORLD=world.json and run any command as you would on real machines. Ctrl-C stops the simulator and removes the world file and the state next to it.',
     '',
-    'A fault script is a JSON list of rules: [{"machine":"cp-1","method":"Bootstrap","nth":1,"fault":{"kind":"reply-held"}}]. Machine, method and nth may be left',
-    'out (any machine, any call, every time). Faults: slow (ms), silent, reply-held, reply-lost, broken, cut-stream and end-stream (afterMessages), refused (code, message).',
-    'With nth, times fails that many calls in a row. A method such as "GET /api/v1/nodes" fails a Kubernetes request.',
+    'A --faults file is a JSON list of rules, such as [{"machine":"cp-1","method":"Bootstrap","nth":1,"fault":{"kind":"reply-held"}}]. Omit machine, method or nth to match any machine, any method or every call.',
+    'The faults are slow (ms), silent, reply-held, reply-lost, broken, cut-stream and end-stream (afterMessages), and refused (code, message).',
+    'Add "times" to a rule with "nth" to fail that many calls in a row. A method such as "GET /api/v1/nodes" matches a Kubernetes request.',
     '',
-    'Commands of --control:',
+    'Commands for --control:',
     ...CONTROL_EXAMPLES.map((example) => `  ${example}`),
   ),
 });

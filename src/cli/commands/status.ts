@@ -55,7 +55,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
       },
       evidence: {
         kind: 'boolean',
-        brief: 'As --verbose, and show every check with its evidence',
+        brief: 'Like --verbose, but also show every health check with its evidence',
         default: false,
       },
       out: {
@@ -74,7 +74,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.status,
-    'It reads the current state from the machines, and changes nothing. With --talosconfig it needs no cluster file and no key.',
-    'Exit code 0: healthy. 3: a check fails, or a rule finds a fault. 5: no node is reachable.',
+    'Ichor reads the current state from the machines, and changes nothing.',
+    'Exit code 0: healthy. 3: a health check fails, or a problem was found. 5: no node is reachable, or the health is unknown.',
   ),
 });

@@ -4,11 +4,10 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, worldFlag, type FileFlags, type WorldFlags } from '../flags.ts';
+import { TEMPORARY_CREDENTIALS } from '../shared-help.ts';
 
 export interface ProgramFlags extends FileFlags, WorldFlags {}
 
-const CREDENTIALS =
-  'The credentials are in a file that only you can read, in memory where possible. The file is removed when the program ends.';
 
 export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext>({
   loader: async () => (await import('./talosctl.run.ts')).runTalosctl,
@@ -18,7 +17,7 @@ export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then --, then the arguments of talosctl',
+        brief: 'The node, followed by -- and the arguments for talosctl',
         parse: String,
         placeholder: 'NODE -- ARGUMENT',
       },
@@ -27,10 +26,10 @@ export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext
   },
   docs: docsOf(
     BRIEFS.talosctl,
-    'It runs the talosctl on your PATH.',
-    CREDENTIALS,
-    'It refuses reboot, shutdown, rollback, reset, upgrade and bootstrap. Use Ichor’s commands, which check the other nodes first.',
-    'Exit code: that of talosctl. 1: there is no such node, or no talosctl. 4: refused.',
+    'Ichor runs the talosctl on your PATH.',
+    TEMPORARY_CREDENTIALS,
+    'The reboot, shutdown, rollback, reset, upgrade and bootstrap commands are refused. Use Ichor’s own commands, which check the other nodes first.',
+    'Ichor returns talosctl’s exit code. It exits with 1 if the node or talosctl is not found, and with 4 if the command is refused.',
   ),
 });
 
@@ -41,13 +40,13 @@ export const kubectlCommand = buildCommand<ProgramFlags, string[], IchorContext>
     aliases: { f: 'file' },
     positional: {
       kind: 'array',
-      parameter: { brief: '--, then the arguments of kubectl', parse: String, placeholder: '-- ARGUMENT' },
+      parameter: { brief: 'Arguments for kubectl, after --', parse: String, placeholder: '-- ARGUMENT' },
     },
   },
   docs: docsOf(
     BRIEFS.kubectl,
-    'It runs the kubectl on your PATH. If the endpoint is down, it uses a reachable control plane.',
-    CREDENTIALS,
-    'Exit code: that of kubectl. 1: there is no kubectl.',
+    'Ichor runs the kubectl on your PATH. If the endpoint is down, it connects to a reachable control plane.',
+    TEMPORARY_CREDENTIALS,
+    'Ichor returns kubectl’s exit code, or 1 if kubectl is not found.',
   ),
 });

@@ -21,14 +21,14 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'Where the view is served',
+        brief: 'The address and port of the web view',
         default: '127.0.0.1:9751',
         placeholder: 'IP:PORT',
       },
       interval: {
         kind: 'parsed',
         parse: parseInterval,
-        brief: 'The pause between two observations of a cluster',
+        brief: 'The time between polls of a cluster',
         default: '10',
         placeholder: 'SECONDS',
       },
@@ -39,7 +39,7 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'Cluster files, or folders of them (default: cluster.yaml)',
+        brief: 'Cluster files, or directories that contain them (default: cluster.yaml)',
         parse: String,
         placeholder: 'cluster.yaml',
       },
@@ -47,8 +47,7 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.ui,
-    'It prints a link with a token, and serves until it is stopped. The view is read-only. It updates when a file changes or another command runs.',
-    'With --talosconfig it needs no cluster file and no key.',
-    'On a non-loopback address, the view needs TLS, or --insecure-http.',
+    'Ichor prints a link with an access token, and serves the web view until you stop it. The view is read-only, and updates when a file changes or another command runs.',
+    'On a non-loopback address, you must set up TLS or pass --insecure-http.',
   ),
 });

@@ -17,27 +17,27 @@ const text = { kind: 'parsed', parse: notEmpty, optional: true } as const;
 const toggle = { kind: 'boolean', default: false, withNegated: false } as const;
 
 export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContext> = {
-  apply: { ...toggle, brief: 'Apply changes that need no consent; nodes go down only in a maintenance window' },
+  apply: { ...toggle, brief: 'Automatically apply changes that need no --confirm. Nodes are taken down only in a maintenance window' },
   order: {
     ...text,
     variadic: ',',
     brief: 'Clusters that must be up to date and healthy before the others',
     placeholder: 'CLUSTER',
   },
-  git: { ...text, brief: 'Read the files from this repository', placeholder: 'URL' },
+  git: { ...text, brief: 'Read the cluster files from this Git repository', placeholder: 'URL' },
   branch: { ...text, brief: "The branch to follow (default: the repository's default branch)", placeholder: 'NAME' },
   fromCommit: {
     ...text,
     parse: parseCommit,
-    brief: 'After a force-push: follow the history from this commit on',
+    brief: 'After a force-push: resume from this commit',
     placeholder: 'COMMIT',
   },
   allowExec: { ...toggle, brief: 'Let files from Git run commands on this computer' },
   allowPath: {
     ...text,
     variadic: true,
-    brief: 'A folder outside the repository that files from Git may use',
-    placeholder: 'FOLDER',
+    brief: 'A directory outside the repository that files from Git may refer to',
+    placeholder: 'DIR',
   },
 };
 

@@ -27,14 +27,14 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'Where /metrics, /healthz and the web view are served',
+        brief: 'The address and port for /metrics, /healthz and the web view',
         default: '127.0.0.1:9750',
         placeholder: 'IP:PORT',
       },
       interval: {
         kind: 'parsed',
         parse: parseInterval,
-        brief: 'The pause between two polls of a cluster',
+        brief: 'The time between polls of a cluster',
         default: '30',
         placeholder: 'SECONDS',
       },
@@ -51,7 +51,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
         brief: 'Send alerts to the URL in env:NAME or file:PATH. KIND is json, slack, ntfy or alertmanager',
         optional: true,
         variadic: true,
-        placeholder: 'KIND=PLACE',
+        placeholder: 'KIND=SOURCE',
       },
       heartbeat: {
         kind: 'parsed',
@@ -59,7 +59,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
         brief:
           'Request the URL in env:NAME or file:PATH after each successful poll, unless an alert cannot be delivered',
         optional: true,
-        placeholder: 'PLACE',
+        placeholder: 'SOURCE',
       },
       testAlert: {
         kind: 'boolean',
@@ -70,7 +70,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       alertAfter: {
         kind: 'parsed',
         parse: (text) => (text === '0' ? 0 : parseInterval(text)),
-        brief: 'How long a problem lasts before an alert fires',
+        brief: 'How long a problem must last before an alert fires',
         default: '120',
         placeholder: 'SECONDS',
       },
@@ -82,7 +82,7 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'Cluster files, or folders of them (default: cluster.yaml)',
+        brief: 'Cluster files, or directories that contain them (default: cluster.yaml)',
         parse: String,
         placeholder: 'cluster.yaml',
       },
@@ -90,8 +90,8 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.watch,
-    'It observes health, drift, certificates and backups, takes the scheduled backups, and reads changed files again.',
-    'With --talosconfig it needs no cluster file and no key, and reports no drift and takes no backups.',
-    'It logs one JSON object per line to standard output, and exits with code 0 when it is stopped.',
+    'Ichor monitors health, drift, certificates and backups, takes scheduled backups, and reloads files when they change.',
+    'With --talosconfig, Ichor reports no drift and takes no backups.',
+    'The service logs one JSON object per line to standard output, and exits with code 0 when you stop it.',
   ),
 });

@@ -14,7 +14,7 @@ const texts = (brief: string, placeholder: string) =>
 const talosFlag = {
   kind: 'parsed',
   parse: String,
-  brief: 'The Talos version whose rules apply',
+  brief: 'The Talos version whose rules to use',
   default: tagOf(NEWEST.patch),
   placeholder: 'vX.Y.Z',
 } as const;
@@ -65,19 +65,19 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
       installImage: text('Installer image (default: as in talosctl)', 'REF'),
       additionalSans: { ...texts('Additional SANs for the API server certificates', 'NAME'), variadic: ',' },
       dnsDomain: text('DNS domain of the cluster (default cluster.local)', 'DOMAIN'),
-      configPatch: texts('Patch for all machines: @file or text', 'PATCH'),
+      configPatch: texts('Patch for all machines, inline or as @file', 'PATCH'),
       configPatchControlPlane: texts('Patch for control planes', 'PATCH'),
       configPatchWorker: texts('Patch for workers', 'PATCH'),
       registryMirror: { ...texts('Mirror of a registry', 'HOST=URL'), variadic: ',' },
-      withClusterDiscovery: { kind: 'boolean', brief: 'Cluster discovery', default: true },
-      withKubespan: { kind: 'boolean', brief: 'KubeSpan', default: false },
+      withClusterDiscovery: { kind: 'boolean', brief: 'Enable cluster discovery', default: true },
+      withKubespan: { kind: 'boolean', brief: 'Enable KubeSpan', default: false },
       skipK8sEtcd: { kind: 'boolean', brief: 'Omit Kubernetes and etcd (Talos 1.14)', default: false },
       output: text(
-        'Folder for controlplane.yaml, worker.yaml and talosconfig (default .). If --output-types has one type: a file path, or - to print it',
+        'Directory for controlplane.yaml, worker.yaml and talosconfig (default .). With a single --output-types value: a file path, or - for standard output',
         'PATH',
       ),
-      outputDir: text('Output folder; unlike --output, never treated as a file path', 'FOLDER'),
-      outputTypes: { ...texts('Only these: controlplane, worker, talosconfig', 'TYPE'), variadic: ',' },
+      outputDir: text('Output directory. Unlike --output, it is never treated as a file path', 'DIR'),
+      outputTypes: { ...texts('The files to generate: controlplane, worker, talosconfig', 'TYPE'), variadic: ',' },
       withDocs: {
         kind: 'boolean',
         brief: 'Explain each field in comments (not supported; use talosctl)',
@@ -89,7 +89,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
         default: false,
       },
       version: { kind: 'enum', values: ['v1alpha1'], brief: 'Version of the config format', default: 'v1alpha1' },
-      force: { kind: 'boolean', brief: 'Overwrite files that exist', default: false },
+      force: { kind: 'boolean', brief: 'Overwrite existing files', default: false },
     },
     aliases: { o: 'output', t: 'outputTypes', f: 'force' },
     positional: {
@@ -118,7 +118,7 @@ const patch = buildCommand<PatchFlags, [string], IchorContext>({
       patch: {
         kind: 'parsed',
         parse: String,
-        brief: '@file or text; may be given several times, applied in that order',
+        brief: 'A patch, inline or as @file. Repeat the flag to apply several in order',
         variadic: true,
         placeholder: 'PATCH',
       },
@@ -128,7 +128,7 @@ const patch = buildCommand<PatchFlags, [string], IchorContext>({
     aliases: { p: 'patch', o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'The machine config; - for standard input', parse: String, placeholder: 'FILE' }],
+      parameters: [{ brief: 'The machine config, or - for standard input', parse: String, placeholder: 'FILE' }],
     },
   },
   docs: {
@@ -153,16 +153,16 @@ const validate = buildCommand<ValidateFlags, [string], IchorContext>({
         default: 'metal',
       },
       talos: talosFlag,
-      strict: { kind: 'boolean', brief: 'Warnings are errors, as in `talosctl validate --strict`', default: false },
+      strict: { kind: 'boolean', brief: 'Treat warnings as errors, like `talosctl validate --strict`', default: false },
       ...outputFlag,
     },
     aliases: { m: 'mode', o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'The machine config; - for standard input', parse: String, placeholder: 'FILE' }],
+      parameters: [{ brief: 'The machine config, or - for standard input', parse: String, placeholder: 'FILE' }],
     },
   },
-  docs: docsOf('Validate a machine config for a Talos version', 'Exit code 0: valid. 1: not.'),
+  docs: docsOf('Validate a machine config for a Talos version', 'Exit code 0: valid. 1: invalid.'),
 });
 
 export interface MigrateFlags extends OutputFlags {
@@ -194,27 +194,27 @@ const migrate = buildCommand<MigrateFlags, [string], IchorContext>({
       },
       links: {
         kind: 'boolean',
-        brief: 'Also turn network interfaces into link documents, which switches default DHCP off for all links',
+        brief: 'Also convert network interfaces to link documents. This disables default DHCP on all links',
         default: false,
       },
       controlPlanes: {
         kind: 'boolean',
-        brief: 'The patch is only for control planes: keep it in one file',
+        brief: 'Keep the patch in one file, because it is only used for control planes',
         default: false,
       },
-      write: { kind: 'boolean', brief: 'Change the file, instead of showing the difference', default: false },
+      write: { kind: 'boolean', brief: 'Update the file instead of showing a diff', default: false },
       ...outputFlag,
     },
     aliases: { o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'A patch or machine config; - for standard input', parse: String, placeholder: 'FILE' }],
+      parameters: [{ brief: 'A patch or machine config, or - for standard input', parse: String, placeholder: 'FILE' }],
     },
   },
   docs: docsOf(
-    'Rewrite a patch or config for a newer Talos, and keep its comments',
-    'It shows the diff; --write changes the file. Settings that only control planes accept go into FILE.controlplane.yaml.',
-    'Exit code 0: nothing to change, or written. 2: there is something to change.',
+    'Migrate a patch or config to a newer Talos, keeping its comments',
+    'Ichor shows a diff unless you pass --write. Settings that only control planes accept are moved to FILE.controlplane.yaml.',
+    'Exit code 0: no changes are needed, or they were written. 2: changes are needed.',
   ),
 });
 

@@ -29,7 +29,7 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
     flags: {
       ...fileFlag,
       ...nodeFlag,
-      to: { kind: 'parsed', parse: String, brief: 'The directory to write to', placeholder: 'FOLDER' },
+      to: { kind: 'parsed', parse: String, brief: 'The output directory', placeholder: 'DIR' },
       asset: {
         kind: 'enum',
         values: ASSETS,
@@ -40,7 +40,7 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
       image: {
         kind: 'parsed',
         parse: String,
-        brief: 'More container images: CoreDNS, etcd, pause, the CNI (`talosctl image default` lists them)',
+        brief: 'Additional container images, such as CoreDNS, etcd, pause and the CNI (see `talosctl image default`)',
         optional: true,
         variadic: ',',
         placeholder: 'REFERENCE',
@@ -58,13 +58,13 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Download and verify the cluster’s images into a directory',
-    'Run it again to continue after an interruption or to add new images: existing ones are kept.',
+    'Run the command again to resume a download or add new images. Existing images are kept.',
   ),
 });
 
 const folderPositional = {
   kind: 'tuple',
-  parameters: [{ brief: 'The directory from `ichor image bundle create`', parse: String, placeholder: 'FOLDER' }],
+  parameters: [{ brief: 'The directory from `ichor image bundle create`', parse: String, placeholder: 'DIR' }],
 } as const;
 
 const verify = buildCommand<OutputFlags, [string], IchorContext>({
@@ -93,11 +93,11 @@ const serve = buildCommand<BundleServeFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Serve a bundle as an Image Factory and a registry, until stopped',
-    'Set `image: {factory: "http://IP:PORT"}`, and point the nodes’ registry mirrors at it. A bundle holds no secret.',
+    'Set `image: {factory: "http://IP:PORT"}`, and point the nodes’ registry mirrors at the same address. A bundle contains no secrets.',
   ),
 });
 
 export const bundleRoutes = buildRouteMap({
   routes: { create, verify, serve },
-  docs: { brief: 'Create, verify and serve all images for an air-gapped site' },
+  docs: { brief: 'Create, verify and serve an image bundle for an air-gapped site' },
 });

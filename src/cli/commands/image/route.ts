@@ -17,6 +17,7 @@ import {
   type PublishFlags,
   type WorldFlags,
 } from '../../flags.ts';
+import { IMAGES_WITHOUT_FILE } from '../../shared-help.ts';
 
 export interface ImageFlags extends FileFlags, NodeFlags, OutputFlags {}
 
@@ -25,8 +26,6 @@ const shared = {
   aliases: { f: 'file', n: 'node', o: 'output' },
 } as const;
 
-const WITHOUT_FILE =
-  'Without a cluster file, it takes plain Talos for amd64, in the version that `ichor init` writes. In place of a node, you can then name arm64, amd64-secureboot or arm64-secureboot.';
 
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runList),
@@ -46,7 +45,7 @@ const explain = buildCommand<ExplainImageFlags, [string?], IchorContext>({
       ...shared.flags,
       imager: {
         kind: 'boolean',
-        brief: 'Print the command of Talos’ imager that builds the installer with an extension of your own',
+        brief: 'Print the Talos imager command for building the installer with your own extension',
         optional: true,
         withNegated: false,
       },
@@ -55,14 +54,14 @@ const explain = buildCommand<ExplainImageFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Show why each extension and kernel argument is in a node’s image',
-    'With --imager, it asks the Image Factory for the digests of the official extensions. It submits nothing.',
+    'With --imager, Ichor looks up the digests of the official extensions in the Image Factory. Nothing is submitted.',
   ),
 });
 
 const urls = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runUrls),
   parameters: { ...shared, positional: nodeOrFileArgument },
-  docs: docsOf('Print the URLs of each node’s installer, ISO, PXE files and disk image', WITHOUT_FILE),
+  docs: docsOf('Print the URLs of each node’s installer, ISO, PXE files and disk image', IMAGES_WITHOUT_FILE),
 });
 
 const schematic = buildCommand<ImageFlags, [string?], IchorContext>({
@@ -83,7 +82,7 @@ const submit = buildCommand<SubmitFlags, [], IchorContext>({
   },
   docs: docsOf(
     'Submit the schematics to the Image Factory, and wait for the installers',
-    '`ichor apply` does this too. Use it when machines get their configs another way, or on a computer that can reach the factory.',
+    '`ichor apply` does this automatically. Use this command if machines get their configs another way, or if only another computer can reach the factory.',
   ),
 });
 
@@ -94,12 +93,12 @@ const id = buildCommand<OutputFlags, [string], IchorContext>({
     aliases: { o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'A schematic, YAML or JSON; - for standard input', parse: String, placeholder: 'FILE' }],
+      parameters: [{ brief: 'A schematic in YAML or JSON, or - for standard input', parse: String, placeholder: 'FILE' }],
     },
   },
   docs: docsOf(
-    'Compute the id of a schematic, without network',
-    'It is the id that `curl --data-binary @FILE https://factory.talos.dev/schematics` returns.',
+    'Compute the id of a schematic offline',
+    'The result is the id that `curl --data-binary @FILE https://factory.talos.dev/schematics` returns.',
   ),
 });
 
@@ -114,7 +113,7 @@ const diff = buildCommand<DiffFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Compare each node’s running image with the cluster file',
-    'Reads the nodes; nothing is changed.\nExit code 0: all run the desired image. 2: some do not. 5: no node is reachable.',
+    'Nothing is changed.\nExit code 0: all nodes run the desired image. 2: some do not. 5: no node is reachable.',
   ),
 });
 
@@ -135,11 +134,11 @@ const download = buildCommand<DownloadFlags, [string?], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
-      asset: { kind: 'enum', values: assets, brief: 'What to download', default: 'iso' },
+      asset: { kind: 'enum', values: assets, brief: 'The asset to download', default: 'iso' },
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'Also copy it to this file or directory',
+        brief: 'Also copy the image to this file or directory',
         optional: true,
         placeholder: 'PATH',
       },
@@ -151,8 +150,8 @@ const download = buildCommand<DownloadFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Download and verify a node’s image, and print its path',
-    'It submits the schematic if the factory does not know it, and resumes an interrupted download. The cache is $XDG_CACHE_HOME/ichor/images.',
-    WITHOUT_FILE,
+    'Ichor submits the schematic if the factory does not have it, and resumes interrupted downloads. Images are cached in $XDG_CACHE_HOME/ichor/images.',
+    IMAGES_WITHOUT_FILE,
   ),
 });
 
@@ -184,7 +183,7 @@ const usb = buildCommand<UsbFlags, [string?], IchorContext>({
       confirm: {
         kind: 'parsed',
         parse: String,
-        brief: 'Confirm without a prompt: the device to erase, and publish:HOST to submit to a public Image Factory',
+        brief: 'Confirm without a prompt. Pass the device to erase, and publish:HOST to allow submitting to a public Image Factory',
         optional: true,
         variadic: ',',
         placeholder: 'NAME',
@@ -196,9 +195,9 @@ const usb = buildCommand<UsbFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Erase a USB drive, and write a node’s ISO to it',
-    'It refuses a disk that is mounted, holds this system or is not removable. It asks for the device’s name, and verifies what it wrote.',
-    'It needs Linux, and prints the line for sudo if the drive needs root. Elsewhere, use `ichor image download` and an image writer.',
-    WITHOUT_FILE,
+    'Ichor refuses a disk that is mounted, holds the running system or is not removable. It asks you to type the device name, and verifies the drive after writing.',
+    'This works only on Linux. If the drive needs root access, Ichor prints the sudo command. On other systems, use `ichor image download` and an image writer.',
+    IMAGES_WITHOUT_FILE,
   ),
 });
 

@@ -33,12 +33,12 @@ const writeFlags = {
   to: {
     kind: 'parsed',
     parse: String,
-    brief: 'The file to create (default: `secrets` of cluster.yaml, else secrets.sops.yaml)',
+    brief: 'The file to create (default: `secrets` in cluster.yaml, or secrets.sops.yaml)',
     optional: true,
     placeholder: 'FILE',
   },
   age: recipientFlag,
-  ownKey: { kind: 'boolean', brief: 'Encrypt for your own age key, created if you have none', default: false },
+  ownKey: { kind: 'boolean', brief: 'Encrypt for your own age key, creating one if needed', default: false },
   plaintext: plaintextFlag,
   ...outputFlag,
 } as const;
@@ -53,7 +53,7 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
     flags: {
       ...writeFlags,
       talosVersion: text(
-        'Talos version that the cluster starts with (default: that of cluster.yaml, else the newest)',
+        'The cluster’s initial Talos version (default: from cluster.yaml, or the newest)',
         'vX.Y.Z',
       ),
     },
@@ -61,7 +61,7 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
   },
   docs: docsOf(
     'Generate the secrets of a new cluster, encrypted with SOPS',
-    'The file has the format of `talosctl gen secrets` and talhelper. Run it once, for a new cluster: a running cluster rejects new secrets.',
+    'The file uses the same format as `talosctl gen secrets` and talhelper. Run this only once, for a new cluster. A running cluster rejects new secrets.',
   ),
 });
 
@@ -83,23 +83,23 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
         "A control plane's machine config, or the output of `talosctl get machineconfig -o yaml`",
         'FILE',
       ),
-      fromKubernetesPki: text('A directory like /etc/kubernetes/pki', 'FOLDER'),
+      fromKubernetesPki: text('A directory like /etc/kubernetes/pki', 'DIR'),
       fromTerraform: text('Terraform output that contains the Talos provider’s machine_secrets', 'FILE'),
-      fromBundle: text('A bundle of talosctl or talhelper, to encrypt', 'FILE'),
+      fromBundle: text('A secrets bundle from talosctl or talhelper', 'FILE'),
       ...writeFlags,
       talosVersion: text(
-        'For --from-kubernetes-pki: the Talos version that the cluster starts with (default: that of cluster.yaml, else the newest)',
+        'With --from-kubernetes-pki: the cluster’s initial Talos version (default: from cluster.yaml, or the newest)',
         'vX.Y.Z',
       ),
-      talosconfig: text('For --from-node: the talosconfig (default: $TALOSCONFIG, else ~/.talos/config)', 'FILE'),
-      context: text('For --from-node: the talosconfig context (default: the current one)', 'NAME'),
+      talosconfig: text('With --from-node: the talosconfig (default: $TALOSCONFIG or ~/.talos/config)', 'FILE'),
+      context: text('With --from-node: the talosconfig context (default: the current one)', 'NAME'),
       world: worldFlag.world,
     },
     aliases: { o: 'to' },
   },
   docs: docsOf(
     'Import the secrets of an existing cluster',
-    'If the source lacks a secret, it lists what is missing and writes nothing. A worker has no CA keys.',
+    'If the source is incomplete, Ichor lists the missing secrets and writes nothing. A worker cannot be the source, because it has no CA keys.',
   ),
 });
 
@@ -126,8 +126,8 @@ const check = buildCommand<OutputFlags & { readonly git: boolean; readonly stage
     },
   },
   docs: docsOf(
-    'Check a bundle, or search Git for unencrypted secrets',
-    'It also compares the recipients of encrypted files with .sops.yaml. Exit code 0: no errors. 1: something is wrong.',
+    'Check a secrets bundle, or search Git for unencrypted secrets',
+    'Ichor also compares the recipients of encrypted files with .sops.yaml. Exit code 0: no errors. 1: errors were found.',
   ),
 });
 
@@ -141,7 +141,7 @@ const encrypt = buildCommand<CipherFlags, [string], IchorContext>({
     flags: {
       age: {
         ...recipientFlag,
-        brief: 'The age public keys to encrypt for (default: those in .sops.yaml, else those of the cluster’s bundle)',
+        brief: 'The age public keys to encrypt for (default: those in .sops.yaml, or those of the secrets bundle)',
       },
     },
     positional: fileArgument,
@@ -186,8 +186,8 @@ const set = buildCommand<Record<never, never>, [string, string], IchorContext>({
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'The SOPS file; created if it is missing', parse: String, placeholder: 'FILE' },
-        { brief: 'Path of the value: tailscale.authKey', parse: String, placeholder: 'KEY' },
+        { brief: 'The SOPS file, which is created if needed', parse: String, placeholder: 'FILE' },
+        { brief: 'The path of the value, such as tailscale.authKey', parse: String, placeholder: 'KEY' },
       ],
     },
   },
@@ -203,7 +203,7 @@ const save = buildCommand<SaveFlags, [], IchorContext>({
   parameters: { flags: { ...fileFlag, age: recipientFlag, ...worldFlag }, aliases: { f: 'file' } },
   docs: docsOf(
     'Save the Secrets that must outlive the cluster, encrypted with SOPS',
-    'It saves the Secrets listed under `keep.secrets`. `ichor apply` restores them in a new cluster before GitOps starts.',
+    'Ichor saves the Secrets listed under `keep.secrets`. In a new cluster, `ichor apply` restores them before GitOps starts.',
   ),
 });
 
