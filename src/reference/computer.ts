@@ -22,17 +22,19 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
   'GPG_TTY, GNUPGHOME, SOPS_…':
-    'Passed to `sops`, which Ichor starts for keys other than plain age keys. Ichor sets `GPG_TTY` if it is missing, and leaves out the variables that name recipients.',
+    'Passed to `sops`, which Ichor starts for keys other than plain age keys. Ichor sets `GPG_TTY` if it is missing, and leaves out the variables that specify recipients.',
   'GH_TOKEN, GITHUB_TOKEN, GITHUB_SERVER_URL':
-    'A token for api.github.com, which raises the rate limit of `ichor outdated`. `GITHUB_TOKEN` is not used if `GITHUB_SERVER_URL` names another server.',
+    'A token for api.github.com, which raises the rate limit of `ichor outdated`. `GITHUB_TOKEN` is not used if `GITHUB_SERVER_URL` points to another server.',
   PROXMOX_TOKEN: 'The API token for `ichor import cluster --proxmox`, as `USER@REALM!NAME=SECRET`.',
   KUBECONFIG: 'The file that `ichor kubeconfig` merges into.',
   'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
   'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':
     'The proxy for downloads, and for nodes and Proxmox VE where they cannot be reached directly.',
   ICHOR_PROXY: 'An HTTP or SOCKS5 proxy for all connections to nodes and Proxmox VE, or `direct` for none.',
-  'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
+  'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
     'Access settings for the backup bucket. Values in `backup.s3` take precedence.',
+  AWS_SESSION_TOKEN:
+    'Temporary credentials are not supported. If this is set, Ichor refuses to use the access key in the `AWS_` variables.',
   'GIT_SSH_COMMAND, GIT_SSH': 'The SSH command for fetching the GitOps repository, and for `ichor watch --git`.',
   'ICHOR_GIT_USERNAME, ICHOR_GIT_PASSWORD, ICHOR_GIT_PASSWORD_FILE':
     'The HTTPS login of `ichor watch --git`. The file is read again for each fetch.',
@@ -59,7 +61,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     '`ichor watch` may send an alert again, or retry a commit that has failed.',
   ],
   'STATE/CLUSTER/pod-probe.json': [
-    'A copy of the baseline of the pod probe, which Ichor no longer writes. It is read only while the cluster does not answer.',
+    'A copy of the baseline of the pod test, which Ichor no longer writes. It is read only while the cluster does not answer.',
     'Safe. The cluster has the baseline.',
   ],
   'STATE/CLUSTER/sent-settings.json': [
@@ -71,7 +73,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe once an apply has ended while Kubernetes was up: the ConfigMap `ichor-variables` then has them.',
   ],
   'STATE/CLUSTER/last-backup-place': [
-    'The folder or bucket of the last `ichor backup --to`.',
+    'The directory or bucket of the last `ichor backup --to`.',
     'Advice to restore may name an older backup.',
   ],
   'STATE/CLUSTER/place-with-backups': [

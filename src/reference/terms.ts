@@ -25,21 +25,20 @@ export const TERMS: Readonly<Record<string, string>> = {
   'learner, voter': 'A learner is an etcd member that only replicates data. A voter also counts for the quorum.',
   'machine config': 'All documents that a Talos node runs with, as one YAML stream.',
   'maintenance mode': 'The state of a machine that booted without a config. Its API answers anyone.',
+  mock: 'A small replacement for a real program, chart or server in a rehearsal or a test. It does not show that the real one works.',
   'node, Node': 'A node is an entry under `nodes` and its machine. A Node, with a capital N, is the Kubernetes object.',
   observation: 'The state that the machines reported at one moment.',
-  probe:
-    'A test of pod traffic, Services and DNS with short-lived pods. A run makes one before and after a disruptive change. See [the probe](behaviour/health.md#the-probe).',
+  'pod test':
+    'A test of pod traffic, Services and DNS with short-lived pods. Ichor runs it before and after a disruptive change, and with `ichor doctor --probe`. See [the pod test](behaviour/health.md#the-pod-test).',
   rehearsal:
     'A run of `ichor rehearse`, which creates your cluster on [simulated machines](../guide/simulator.md) and touches no real one.',
   root: 'In GitOps, the Kustomization or Application that Flux or Argo CD syncs first. It leads to all others.',
   schematic:
     'What the Image Factory builds an image from: extensions, kernel arguments and META values. Its id is its hash.',
   'secrets bundle': "The cluster's CAs, keys and tokens, in the format of `talosctl gen secrets`.",
-  'stand-in':
-    'A small replacement for a real program, chart or server, in a rehearsal or a test. It does not show that the real one works.',
   step: 'One action or wait of a plan.',
   trial:
-    "A network change that is sent in Talos' `try` mode. The node undoes it by itself unless Ichor's checks pass. See [network trials](behaviour/config-changes.md#network-trials).",
+    "A network change that is sent in Talos's `try` mode. The node reverts it automatically unless Ichor's checks pass. See [network trials](behaviour/config-changes.md#network-trials).",
   VIP: 'A virtual IP that one control plane holds at a time. It fails over, and does not balance load.',
   'world file': 'The file that directs a command to simulated machines instead of real ones.',
 };

@@ -28,7 +28,7 @@ export const BACKUP_KEYS: KeyEntries = {
   ],
   'backup.s3.region': ['The region of the bucket.', '$AWS_REGION, else us-east-1', 'eu-central-1', 'none'],
   'backup.s3.ca': [
-    "A PEM file with the CA of the store's certificate, relative to this file.",
+    "A PEM file with the CA of the S3 endpoint's certificate, relative to this file.",
     '$AWS_CA_BUNDLE, else the public CAs',
     's3-ca.pem',
     'none',

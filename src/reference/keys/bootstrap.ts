@@ -7,7 +7,7 @@ function chartKeys(list: string): KeyEntries {
   const item = `bootstrap.${list}[]`;
   return {
     [`${item}.name`]: [
-      'The name of the release. Without a source, it names a HelmRelease or an Application in Git, which gives chart, version and values.',
+      'The name of the release. Without a source, it refers to a HelmRelease or an Application in Git, which gives chart, version and values.',
       'required',
       'coredns',
       'addon',
@@ -96,14 +96,14 @@ export const BOOTSTRAP_KEYS: KeyEntries = {
     'addon',
   ],
   'bootstrap.releases': [
-    'Helm releases in order. Each is ready before the next begins. The CNI of `network.cni` comes first, unless the list names it.',
+    'Helm releases in order. Each is ready before the next begins. The CNI of `network.cni` comes first, unless the list includes it.',
     'none',
     '[cilium, coredns]',
     'addon',
   ],
   ...chartKeys('releases'),
   'bootstrap.releases[].provides': [
-    'Marks the release as the CNI, which Ichor then tests, or as the GitOps tool, which Ichor then does not install by itself.',
+    'Marks the release as the CNI, which Ichor then tests, or as the GitOps tool, which Ichor then does not install separately.',
     'recognised by the name of the release or its chart',
     'cni',
     'addon',

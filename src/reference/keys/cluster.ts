@@ -10,7 +10,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'varies',
   ],
   name: [
-    'The name of the cluster. It also names the kubeconfig and talosconfig contexts.',
+    'The name of the cluster. It is also used for the kubeconfig and talosconfig contexts.',
     'required',
     'home',
     'restart',
@@ -115,7 +115,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'none',
   ],
   'limits.onFailure': [
-    'With `revert`, a run takes back a change after which something fails that worked before. With `stop`, the change stays.',
+    'With `revert`, a run reverts a change after which something fails that worked before. With `stop`, the change stays.',
     '`revert`',
     'stop',
     'none',

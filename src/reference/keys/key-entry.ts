@@ -6,7 +6,7 @@ export const CHANGES = {
   live: 'Applied at once. Nothing restarts.',
   restart: 'Services restart, on one control plane at a time. The node stays up.',
   login: 'The service restarts, but reads the value only when the node logs in. `ichor plan` says how to apply it.',
-  network: 'Applied on trial, one node at a time. A node that loses its connection rolls back by itself.',
+  network: 'Applied on trial, one node at a time. A node that loses its connection reverts the change automatically.',
   reboot: 'The node reboots, after you confirm it.',
   resize: 'The node is drained and its VM is stopped and started, after you confirm it.',
   card: 'Applied on trial, one node at a time. Ichor undoes it if the node becomes unreachable.',

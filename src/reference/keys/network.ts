@@ -22,13 +22,13 @@ export const NETWORK_KEYS: KeyEntries = {
   ],
   'network.nameservers': [
     'The DNS servers of the nodes.',
-    "from DHCP, else Talos' defaults",
+    "from DHCP, else Talos's defaults",
     '[1.1.1.1, 9.9.9.9]',
     'network',
   ],
   'network.timeservers': [
     'The NTP servers of the nodes.',
-    "from DHCP, else Talos' default",
+    "from DHCP, else Talos's default",
     '[time.cloudflare.com]',
     'live',
   ],

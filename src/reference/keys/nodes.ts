@@ -98,7 +98,7 @@ export const NODE_KEYS: KeyEntries = {
     'network',
   ],
   'nodes.NAME.links': [
-    "Network links, in the form of Talos' `machine.network.interfaces`.",
+    "Network links, in the form of Talos's `machine.network.interfaces`.",
     'none',
     '[{ mac: "00:23:24:00:01:01", addresses: [10.0.9.1/24], mtu: 9000 }]',
     'network',

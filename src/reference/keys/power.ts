@@ -51,7 +51,7 @@ const KEYS: Entries = {
     ...within('shelly', PLUG),
     tasmota: ['A smart plug that runs Tasmota.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
     command: [
-      'Your own programs. They run in the folder of the cluster file, with `ICHOR_CLUSTER` and `ICHOR_NODE` set.',
+      'Your own programs. They run in the directory of the cluster file, with `ICHOR_CLUSTER` and `ICHOR_NODE` set.',
       'none',
       '{ on: [./pdu, "on"], off: [./pdu, "off"] }',
     ],

@@ -84,7 +84,7 @@ export const PROXMOX_KEYS: KeyEntries = {
   'proxmox.vlan': ['The VLAN tag of the network device. `0` removes the tag.', 'none', '40', 'card'],
   'proxmox.firewall': ['Enables the Proxmox firewall on the network device.', '`false`', 'true', 'card'],
   'proxmox.mtu': [
-    "The MTU of the network device, which Talos' link inherits. `1` means the bridge's MTU.",
+    "The MTU of the network device, which Talos's link inherits. `1` means the bridge's MTU.",
     "the bridge's MTU; 1500 before Proxmox VE 9",
     '9000',
     'resize',

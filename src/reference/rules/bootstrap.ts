@@ -5,7 +5,7 @@ export const BOOTSTRAP_RULES = {
   'bootstrap-item': [
     'error',
     'An item of `bootstrap` has no source, or is defined twice.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
   ],
   'bootstrap-unreadable': [
     'warning',
@@ -27,8 +27,8 @@ export const BOOTSTRAP_RULES = {
   ],
   'git-path-missing': [
     'warning or notice',
-    'The cluster file, a kustomization, a Flux Kustomization or an Application names a path that the repository lacks.',
-    'Correct the path, or add what it names.',
+    'The cluster file, a kustomization, a Flux Kustomization or an Application refers to a path that the repository lacks.',
+    'Correct the path, or add the missing file or directory.',
     'in-plan',
   ],
   'git-object-identity': [
@@ -45,14 +45,14 @@ export const BOOTSTRAP_RULES = {
   ],
   'git-cycle': [
     'warning or notice',
-    'Folders of the repository include each other, or Flux Kustomizations wait for each other.',
+    'Directories of the repository include each other, or Flux Kustomizations wait for each other.',
     'Remove one of the entries.',
     'in-plan',
   ],
   'git-secret-locked': [
     'warning or notice',
-    "A Secret in Git is not encrypted for Flux' age key, or its Kustomization has no `decryption`.",
-    "Follow the finding's hint.",
+    "A Secret in Git is not encrypted for Flux's age key, or its Kustomization has no `decryption`.",
+    "Follow the hint.",
     'in-plan',
   ],
   'git-key-missing': [
@@ -68,16 +68,16 @@ export const BOOTSTRAP_RULES = {
   'git-not-checked': [
     'notice',
     'The checkout cannot be read or built, or this command cannot open a key or a Secret that its check needs.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
   ],
   'git-kind-encrypted': [
     'notice',
     'SOPS has encrypted the `kind` of an object that Flux deploys.',
-    "Encrypt only `data` and `stringData`, and include Flux' key.",
+    "Encrypt only `data` and `stringData`, and include Flux's key.",
   ],
   'helmfile-values-missing': [
     'notice',
-    'A release of a helmfile names a values file that does not exist, so Ichor takes the release from Git.',
+    'A release of a helmfile refers to a values file that does not exist, so Ichor takes the release from Git.',
     'Correct the path.',
     { mattersTo: ['bootstrap'] },
   ],
@@ -106,7 +106,7 @@ export const BOOTSTRAP_RUN_RULES = {
   'bootstrap-fails': [
     'warning',
     'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods, a Service or a sync that cannot start.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'bootstrap-not-rendered': [
@@ -124,7 +124,7 @@ export const BOOTSTRAP_RUN_RULES = {
   'gitops-credential': [
     'warning',
     'A token or key under `gitops` cannot work, such as a public key in place of the private one. An installed tool keeps its value, and an install fails.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
     'in-plan',
   ],
   'gitops-placeholder': [

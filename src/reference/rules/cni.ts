@@ -29,7 +29,7 @@ export const CNI_RULES = {
   'cni-migration-waits': [
     'error or warning',
     'The move from flannel needs every node, a healthy etcd, and the other network changes of the file.',
-    'Resolve what the message names, and run `ichor apply` again.',
+    'Resolve the reported problem, and run `ichor apply` again.',
     'in-plan',
   ],
   'cni-enforces-policies': [

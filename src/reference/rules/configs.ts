@@ -164,7 +164,7 @@ export const CONFIG_RULES = {
   'patch-refused': [
     'error or warning',
     "A patch cannot be applied to the node's config.",
-    "Follow the finding's hint.",
+    "Follow the hint.",
     'advice',
   ],
   'patch-repeated': [
@@ -193,7 +193,7 @@ export const CONFIG_RULES = {
   ],
   'registry-tls-over-http': [
     'error',
-    "A mirror of Talos' own images has an `http://` endpoint and TLS settings.",
+    "A mirror of Talos's own images has an `http://` endpoint and TLS settings.",
     'Remove the TLS settings, or use `https://`.',
   ],
   'seccomp-default-off': [
@@ -204,12 +204,12 @@ export const CONFIG_RULES = {
   ],
   'talos-refuses': [
     'error',
-    "Talos' own validation rejects the machine config.",
-    'Fix the setting that the finding names.',
+    "Talos's own validation rejects the machine config.",
+    'Fix the setting that the message shows.',
   ],
   'talos-warns': [
     'notice',
-    "Talos' own validation warns about the machine config.",
+    "Talos's own validation warns about the machine config.",
     'Usually a field is deprecated. `ichor config migrate` rewrites it.',
   ],
   'unresolved-placeholder': [
@@ -220,12 +220,12 @@ export const CONFIG_RULES = {
   ],
   'way-back': [
     'notice',
-    'The plan has a change that cannot be taken back if it breaks something.',
-    'Apply a change that cannot be taken back by itself, and while you can watch it.',
+    'The plan has a change that cannot be reverted if it breaks something.',
+    'Apply such a change separately, while you can watch it.',
   ],
   'setting-stays': [
     'notice',
     'The kernel, a device, the Node or running pods keep a value that the edit changes or removes.',
-    'Write the value that the finding names, or reboot the node when it suits you.',
+    'Write the value that the message shows, or reboot the node when it suits you.',
   ],
 } as const satisfies RuleEntries;

@@ -45,7 +45,7 @@ export const DRAIN_RULES = {
   'drain-override': [
     'notice',
     'A PodDisruptionBudget forbids evicting pods that no other node can take. They stop with their node all the same.',
-    'Nothing to do, unless another tool drains the node: change the budget first.',
+    'Nothing to do, unless another tool drains the node: change the PDB first.',
   ],
   'drain-storage': [
     'warning',

@@ -11,7 +11,7 @@ export const FEATURE_RULES = {
   'blockfile-scratch': [
     'error',
     "Firecracker's snapshotter does not work with these options or this Talos version.",
-    "Follow the finding's hint.",
+    "Follow the hint.",
   ],
   'backup-job-store': [
     'warning',
@@ -30,7 +30,7 @@ export const FEATURE_RULES = {
     'This feature has no add-on, or Ichor cannot install its add-on.',
     'Remove `install`, and install the add-on with GitOps.',
   ],
-  'feature-option-invalid': ['error', 'An option of a feature is malformed.', "Follow the finding's hint."],
+  'feature-option-invalid': ['error', 'An option of a feature is malformed.', "Follow the hint."],
   'feature-option-missing': [
     'error',
     'A required option of a feature is missing.',
@@ -45,7 +45,7 @@ export const FEATURE_RULES = {
   'feature-stays': [
     'notice',
     'The removal of a feature leaves something behind.',
-    'Delete what the finding names, once nothing needs it.',
+    'Delete the listed objects once nothing needs them.',
   ],
   'feature-taint': [
     'warning',
@@ -79,7 +79,7 @@ export const FEATURE_RULES = {
   'addon-values': [
     'warning',
     'A value of an add-on contradicts the cluster file, Talos or another value.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'addon-values-nested': [
@@ -114,13 +114,13 @@ export const FEATURE_RULES = {
   'gitops-address': [
     'warning or notice',
     '`repo` is no URL to clone, or `knownHosts` is damaged or lacks its server. It is a notice if the sync could work all the same.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'gitops-cluster': [
     'warning',
     "The GitOps tool's default manifests do not fit this cluster, such as its DNS domain.",
-    "Follow the finding's hint.",
+    "Follow the hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'gitops-tools': ['error', '`gitops` sets both Argo CD and Flux.', 'Keep one.'],
@@ -146,7 +146,7 @@ export const FEATURE_RULES = {
   ],
   'longhorn-needs-volume': [
     'error',
-    'Longhorn has no volume, and a KubeletConfig patch keeps its folder from being mounted into the kubelet.',
+    'Longhorn has no volume, and a KubeletConfig patch keeps its directory from being mounted into the kubelet.',
     'Write that patch under `machine.kubelet`. For a new Longhorn, you can declare a volume named `longhorn` instead.',
   ],
   'longhorn-on-ephemeral': [

@@ -62,7 +62,7 @@ export const FILE_RULES = {
   'other-file': [
     'error',
     'The file belongs to another tool, or is a machine config, a secrets bundle or a client config.',
-    'The hint names the way to a cluster file, if there is one.',
+    'If you can get a cluster file from it, the hint shows how.',
   ],
   'path-not-allowed': [
     'error',
@@ -123,7 +123,7 @@ export const FILE_RULES = {
   ],
   'unknown-class': [
     'error',
-    'A node or class names a class that does not exist.',
+    'A node or class refers to a class that does not exist.',
     'Fix the name, or define it under `classes`.',
   ],
   'unknown-key': [

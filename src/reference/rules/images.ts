@@ -24,7 +24,7 @@ export const IMAGE_RULES = {
     "The extension is empty for the node's architecture.",
     'Remove it from this node.',
   ],
-  'extension-companion': ['any', 'An extension needs another one.', 'Add the one that the finding names.', 'advice'],
+  'extension-companion': ['any', 'An extension needs another one.', 'Add the one that the message shows.', 'advice'],
   'extension-conflict': [
     'error or warning',
     'Two extensions cannot run together.',
@@ -161,7 +161,7 @@ export const IMAGE_RULES = {
   'kubernetes-outside-range': [
     'error or warning',
     'This Talos version does not support this Kubernetes version.',
-    'Choose a version in the range that the finding names.',
+    'Choose a version in the range that the message shows.',
     { breaks: ['install', 'kubernetes'] },
   ],
   'meta-gateway-unreachable': [
@@ -172,7 +172,7 @@ export const IMAGE_RULES = {
   'meta-invalid': [
     'error',
     'A META value cannot be put into the image, or Talos would refuse it.',
-    'Correct the value that the message names.',
+    'Correct the value that the message shows.',
   ],
   'meta-layer': [
     'warning',
@@ -188,7 +188,7 @@ export const IMAGE_RULES = {
   ],
   'meta-link-name': [
     'error',
-    'The META network config names a link that the node does not have.',
+    'The META network config refers to a link that the node does not have.',
     'Use the name that Talos gives the link.',
   ],
   'meta-no-address': [
@@ -224,7 +224,7 @@ export const IMAGE_RULES = {
   'module-parameter': [
     'warning',
     'A kernel module needs a parameter on Talos.',
-    'Add the parameter that the finding names.',
+    'Add the parameter that the message shows.',
     'advice',
   ],
   'nvidia-branch': [
@@ -260,20 +260,20 @@ export const IMAGE_RULES = {
   'secureboot-grub': ['error', 'Secure Boot needs systemd-boot, not GRUB.', 'Remove the bootloader setting.'],
   'service-config-without-extension': [
     'warning',
-    'An ExtensionServiceConfig names a service that no extension of the image has.',
+    'An ExtensionServiceConfig refers to a service that no extension of the image has.',
     'Add the extension, or fix the name.',
     'no-effect',
   ],
   'talos-known-bad': [
     'any',
     'This Talos release has a known defect.',
-    'Use the release that the finding names.',
+    'Use the release that the message shows.',
     'advice',
   ],
   'later-patch-release': [
     'notice',
     'The plan upgrades to a release of Talos or Kubernetes of which Ichor knows a later patch release.',
-    'Write the version that the finding names.',
+    'Write the version that the message shows.',
   ],
   'minor-without-support': [
     'notice',

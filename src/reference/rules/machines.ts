@@ -53,13 +53,13 @@ export const MACHINE_RULES = {
   ],
   'boot-media-unknown': [
     'notice',
-    'The plan wipes a system disk, and Ichor cannot see which Talos the machine boots then. It names the oldest one that can install the node.',
+    'The plan wipes a system disk, and Ichor cannot see which Talos the machine boots then. It shows the oldest one that can install the node.',
     'Check the drive or the boot server before the wipe. `boot.media.talos` declares the version of a drive.',
   ],
   'cilium-kernel': [
     'warning',
     'The Cilium that runs, or would be installed, crashes on the kernel of this Talos version.',
-    'Update Cilium first, to the release that the finding names.',
+    'Update Cilium first, to the release that the message shows.',
     { breaks: ['install', 'upgrade', 'addon-install', 'addon-update'] },
   ],
   'kubernetes-held-back': [

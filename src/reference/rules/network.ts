@@ -143,7 +143,7 @@ export const NETWORK_RULES = {
   'kube-vip': [
     'error',
     'The settings of kube-vip do not fit the VIP or the control planes.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
   ],
   'kubeprism-off': [
     'warning or notice',

@@ -5,7 +5,7 @@ export const NODE_RULES = {
   'boot-backup-same': [
     'warning',
     '`boot.backup` is the same as `boot.primary`.',
-    'Choose another medium, or remove it.',
+    'Choose other boot media, or remove the setting.',
     'advice',
   ],
   'boot-media-older': [
@@ -60,7 +60,7 @@ export const NODE_RULES = {
     'A node boots from the network, but the cluster file sets no boot server.',
     '`ichor serve netboot` needs no such setting. For another boot server, set `boot.server`, or pass `--server` to `ichor export netboot`.',
   ],
-  'canary-unknown': ['error', '`limits.canary` names a node that is not in the cluster file.', 'Fix the name.'],
+  'canary-unknown': ['error', '`limits.canary` refers to a node that is not in the cluster file.', 'Fix the name.'],
   'unattended-without-window': [
     'warning',
     '`limits.upgradeOnlyControlPlane` has no effect without a maintenance window.',
@@ -131,7 +131,7 @@ export const NODE_RULES = {
     'Move them to `taints`.',
     { breaks: ['install', 'config'] },
   ],
-  'unknown-node': ['error', 'A feature names a node that is not in the cluster file.', 'Fix the name.'],
+  'unknown-node': ['error', 'A feature refers to a node that is not in the cluster file.', 'Fix the name.'],
   'vm-balloon': [
     'error or warning',
     'Ballooning can take memory that Kubernetes has promised to pods, or `balloon` exceeds `memory`.',
@@ -151,7 +151,7 @@ export const NODE_RULES = {
   ],
   'vm-memory': [
     'error or warning',
-    "The VM has less memory than Talos' documented minimum for its role. This is an error at half the minimum or less.",
+    "The VM has less memory than Talos's documented minimum for its role. This is an error at half the minimum or less.",
     'Raise `proxmox.memory`.',
     { breaks: ['install'] },
   ],
@@ -198,7 +198,7 @@ export const NODE_RULES = {
   ],
   'wave-nodes': [
     'error or warning',
-    'A wave is empty, names an unknown node, or shares a node with another wave.',
+    'A wave is empty, lists an unknown node, or shares a node with another wave.',
     'Put each node into one wave at most.',
     'advice',
   ],

@@ -23,7 +23,7 @@ export const REBUILD_RULES = {
   'checkout-not-compared': [
     'warning',
     'Ichor cannot tell whether the checkout is outdated: the cluster is down or syncs no Git commit, or the clone is shallow or cannot be asked.',
-    'Make sure that the folder has the current versions.',
+    'Make sure that the directory has the current versions.',
     'in-plan',
   ],
   'rebuild-source-fails': [
@@ -75,7 +75,7 @@ export const REBUILD_RULES = {
   ],
   'replicas-wiped': [
     'notice',
-    'The run erases a folder or device in which Longhorn keeps replicas.',
+    'The run erases a directory or device in which Longhorn keeps replicas.',
     'Check that each volume has a replica elsewhere, or a backup. Afterwards, register the disk in Longhorn again.',
   ],
   'longhorn-manual-step': [
@@ -85,7 +85,7 @@ export const REBUILD_RULES = {
   ],
   'ceph-disk-left': [
     'warning',
-    "A Ceph OSD outlives a rebuild, or copies of its label can outlive Talos' fast wipe. Rook does not take such a disk.",
+    "A Ceph OSD outlives a rebuild, or copies of its label can outlive Talos's fast wipe. Rook does not take such a disk.",
     'If its data may go, overwrite the disk with zeroes.',
     'in-plan',
   ],
@@ -96,14 +96,14 @@ export const REBUILD_RULES = {
   ],
   'volume-backups-move': [
     'warning',
-    'The backups of the PVCs go to another bucket, folder or store, and the earlier ones stay behind.',
-    'Copy the repository’s folder to the new place first, or read the earlier backups with restic.',
+    'The backups of the PVCs go to another bucket, directory or S3 endpoint, and the earlier ones stay behind.',
+    'Copy the repository’s directory to the new location first, or read the earlier backups with restic.',
     'in-plan',
   ],
   'volumes-not-backed-up': [
     'warning',
     'The run erases local-path PVCs of which it takes no new backup.',
-    'Check that the backups that it names are new enough.',
+    'Check that the listed backups are new enough.',
     'in-plan',
   ],
   'volumes-unread': [
@@ -119,7 +119,7 @@ export const REBUILD_RULES = {
   ],
   'volume-restore-leaves-out': [
     'warning',
-    'A restore leaves a PVC out, and so ends as failed. It has no backup of that time or no folder, or Ichor cannot stop what uses it.',
+    'A restore leaves a PVC out, and so ends as failed. It has no backup of that time or no directory, or Ichor cannot stop what uses it.',
     'Follow the hint, and restore that PVC afterwards.',
     'in-plan',
   ],
@@ -131,14 +131,14 @@ export const REBUILD_RULES = {
   ],
   'volumes-lost': [
     'warning',
-    'The run erases, may erase, unmounts or hides the data of persistent volumes or hostPath folders on the node.',
+    'The run erases, may erase, unmounts or hides the data of persistent volumes or hostPath directories on the node.',
     'Back up or move the data first.',
     'in-plan',
   ],
   'volumes-outlive': [
     'warning',
     'Persistent volumes on external storage remain after the cluster is destroyed, and nothing refers to them any more.',
-    'Save their manifests to use them again, or delete their claims first.',
+    'Save their manifests to use them again, or delete their PVCs first.',
     'in-plan',
   ],
   'workloads-unread': [

@@ -25,13 +25,13 @@ export interface RuleGroup {
 const ACCEPT_RULES = {
   'accept-invalid': [
     'warning',
-    'An entry of `accept` names a rule that does not exist, or one that cannot be accepted.',
+    'An entry of `accept` refers to a rule that does not exist, or one that cannot be accepted.',
     'Fix the name, or remove the entry.',
     'advice',
   ],
   'accept-unused': [
     'warning',
-    'An entry of `accept` names a warning that is no longer reported.',
+    'An entry of `accept` refers to a warning that is no longer reported.',
     'Remove the entry, or remove the node from the entry.',
     'advice',
   ],

@@ -5,14 +5,14 @@ export const RUNNING_VOLUME_RULES = {
   'volume-below-xfs': ['notice', 'A volume will be smaller than XFS supports.', 'Give it more room.'],
   'volume-disk-slot': [
     'error or warning',
-    'A volume names a Proxmox data disk whose slot does not match its position in `proxmox.disks`.',
+    'A volume refers to a Proxmox data disk whose slot does not match its position in `proxmox.disks`.',
     'Restore the order of the list, or select the disk by its link.',
     'in-plan',
   ],
   'volume-shrinks': [
     'warning',
     'The cluster file makes a volume smaller than it is. Talos cannot shrink a partition, so the volume must be erased and recreated.',
-    'To keep the data, write the size that the finding names.',
+    'To keep the data, write the size that the message shows.',
     'in-plan',
   ],
   'volume-on-other-disk': [

@@ -62,7 +62,7 @@ export const RUN_RULES = {
   ],
   'budget-unknown': [
     'warning',
-    '`--confirm` names a PodDisruptionBudget that does not exist.',
+    '`--confirm` specifies a PodDisruptionBudget that does not exist.',
     '`kubectl get pdb -A` lists them.',
     'in-plan',
   ],
@@ -105,7 +105,7 @@ export const RUN_RULES = {
   'not-in-effect': [
     'warning',
     'A key of the cluster file takes effect only after a change that Ichor cannot make in a run, such as a new install or a DHCP lease.',
-    'Make the change that the finding names, or write the current value into the cluster file.',
+    'Make the change that the message shows, or write the current value into the cluster file.',
     'in-plan',
   ],
   'effect-unread': [
@@ -201,7 +201,7 @@ export const RUN_RULES = {
     'Restart the pods afterwards, or remove the patch that sets the issuer.',
     'in-plan',
   ],
-  'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
+  'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the hint."],
   'kubernetes-upgrade-follows': [
     'notice',
     'The planned changes unblock the Kubernetes upgrade, which then follows in the same run.',
@@ -215,18 +215,18 @@ export const RUN_RULES = {
   ],
   'manifest-deleted': [
     'warning',
-    "An object of Talos' built-in manifests is missing, and restoring it could do harm.",
+    "An object of Talos's built-in manifests is missing, and restoring it could do harm.",
     'Disable it in the cluster file, or recreate it.',
     'in-plan',
   ],
-  'manifest-updated': ['notice', "The run updates objects from Talos' manifests.", 'Nothing to do.'],
+  'manifest-updated': ['notice', "The run updates objects from Talos's manifests.", 'Nothing to do.'],
   'may-stay-on': [
     'warning',
     'The Kubernetes API does not answer, so Ichor cannot find nodes that are not in the cluster file.',
     'Check for other machines before you cut the power.',
     'in-plan',
   ],
-  'move-blocked': ['error', 'A move to another network cannot begin, or is unfinished.', "Follow the finding's hint."],
+  'move-blocked': ['error', 'A move to another network cannot begin, or is unfinished.', "Follow the hint."],
   'move-outside': [
     'notice',
     "Something outside the cluster may still use a node's old address.",
@@ -281,14 +281,14 @@ export const RUN_RULES = {
   ],
   'kubespan-stale-peer': [
     'warning',
-    'The node is wiped without a reset. KubeSpan may route to its former identity for up to 30 minutes.',
+    'The node is wiped without a reset. KubeSpan may route to its previous identity for up to 30 minutes.',
     'Wait until the old identity has expired from the discovery service.',
     'in-plan',
   ],
   'medium-halts': [
     'warning',
-    "Talos' ISO halts on a machine that has Talos on its disk.",
-    "Use the medium's boot menu at the console, or `ichor rebuild --node`.",
+    "Talos's ISO halts on a machine that has Talos on its disk.",
+    "Use the ISO's boot menu at the console, or `ichor rebuild --node`.",
     'in-plan',
   ],
   'not-wiped': [
@@ -306,7 +306,7 @@ export const RUN_RULES = {
   renumbered: [
     'error',
     'The address of a node differs from the cluster file, and cannot be changed now.',
-    'Fix what the finding names, or restore the address.',
+    'Fix the reported problem, or restore the address.',
   ],
   'renumbering-unseen': [
     'error',

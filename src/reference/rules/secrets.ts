@@ -87,13 +87,13 @@ export const SECRET_RULES = {
   'secret-in-history': [
     'error or warning',
     'A commit has a secret in the clear. It is an error for a CA key, the service account key, or an admin talosconfig or kubeconfig that still opens the cluster.',
-    'Rotate the secrets that the finding names.',
+    'Rotate the secrets that the message shows.',
     'advice',
   ],
   'sops-rules': [
     'error or warning',
     'A creation rule of `.sops.yaml` is missing, malformed or unusable.',
-    'Fix the rule that the finding names.',
+    'Fix the rule that the message shows.',
     'advice',
   ],
 } as const satisfies RuleEntries;

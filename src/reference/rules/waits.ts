@@ -11,7 +11,7 @@ export const WAIT_RULES = {
   'would-be-refused': [
     'warning',
     'The run would be refused in its present form.',
-    "Follow the finding's hint.",
+    "Follow the hint.",
     'in-plan',
   ],
   'would-wait': [
