@@ -7,7 +7,14 @@ import { existsSync } from 'node:fs';
 
 export const fileArgument = {
   kind: 'tuple',
-  parameters: [{ brief: 'The cluster file, as an alternative to --file', parse: String, placeholder: 'cluster.yaml', optional: true }],
+  parameters: [
+    {
+      brief: 'The cluster file, as an alternative to --file',
+      parse: String,
+      placeholder: 'cluster.yaml',
+      optional: true,
+    },
+  ],
 } as const;
 
 export type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<void>;
@@ -29,7 +36,9 @@ export function withFileArgument<Flags extends FileFlags>(
 
 export const nodeOrFileArgument = {
   kind: 'tuple',
-  parameters: [{ ...fileArgument.parameters[0], brief: 'A cluster file or a node, as an alternative to --file or --node' }],
+  parameters: [
+    { ...fileArgument.parameters[0], brief: 'A cluster file or a node, as an alternative to --file or --node' },
+  ],
 } as const;
 
 /** Like `withFileArgument`, but a word that neither is a file nor looks like one names a node. */

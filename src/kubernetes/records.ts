@@ -85,7 +85,7 @@ export const RECORDS = {
     name: 'ichor-manifests-due',
     on: 'ConfigMap',
     version: 1,
-    holds: "a marker that the objects of Talos' manifests are still to be updated",
+    holds: "a marker that the objects of Talos's manifests are still to be updated",
     removed: BY_THE_RUN,
   },
   probeBaseline: {
@@ -93,16 +93,16 @@ export const RECORDS = {
     on: 'ConfigMap',
     version: 1,
     holds:
-      'what the pod probe found before a change, and keyed digests of the edits, so that any computer can finish the run; it counts for a day',
-    removed: 'when a closing probe has passed',
+      'what the pod test found before a change, and keyed digests of the edits, so that any computer can finish the run; it counts for a day',
+    removed: 'when a final pod test has passed',
   },
   probeFailure: {
     name: 'ichor-probe-failure',
     on: 'ConfigMap',
     version: 1,
     holds:
-      'the tests of the pod probe that failed in a run or in `ichor doctor --probe`, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
-    removed: 'when any later pod probe passes them',
+      'the parts of the pod test that failed in a run or in `ichor doctor --probe`, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
+    removed: 'when any later pod test passes them',
   },
   reverts: {
     name: 'ichor-reverts',
@@ -207,7 +207,7 @@ export const RECORDS = {
     on: 'Node',
     version: 1,
     holds: 'the flags whose edit Tailscale has ignored, with keyed digests of the values that it has kept',
-    removed: 'when Tailscale takes those edits or they are taken back, or with the Node',
+    removed: 'when Tailscale takes those edits or they are reverted, or with the Node',
   },
   ownedTaints: {
     name: 'ichor.dev/owned-taints',
@@ -260,17 +260,17 @@ export const RECORDS = {
   },
   proof: {
     name: 'ichor.dev/proof',
-    on: 'pods and claims that test an add-on',
+    on: 'pods and PVCs that test an add-on',
     version: 1,
     holds: 'the add-on under test',
     removed: BY_THE_RUN,
   },
   probe: {
     name: 'ichor.dev/probe',
-    on: 'the pods, Service, NetworkPolicy and Job of the pod probe',
+    on: 'the pods, Service, NetworkPolicy and Job of the pod test',
     version: 1,
-    holds: 'the probe that they belong to',
-    removed: 'by that probe; if Ichor is killed, by Kubernetes five minutes later',
+    holds: 'the test that they belong to',
+    removed: 'by that test; if Ichor is killed, by Kubernetes five minutes later',
   },
 } as const satisfies Record<string, ClusterRecord>;
 

@@ -74,9 +74,9 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('nodes.NAME.hostname', ['hostname'], 'The hostname.'),
   entry('network.pods network.services', ['ranges'], 'The pod and Service ranges of the controller manager.'),
   entry('network.domain', ['domain'], 'The cluster domain of each kubelet.'),
-  entry('network.kubeProxy', ['kubeProxy', 'missingObjects'], "Talos' manifest, and whether its objects exist."),
+  entry('network.kubeProxy', ['kubeProxy', 'missingObjects'], "Talos's manifest, and whether its objects exist."),
   entry('network.discovery', ['discovery'], 'Whether the client of the discovery service is switched on.'),
-  entry('network.kubePrism.*', ['kubePrism'], "The port of Talos' load balancer."),
+  entry('network.kubePrism.*', ['kubePrism'], "The port of Talos's load balancer."),
   entry('network.kubeSpan', ['kubeSpan'], 'Whether the KubeSpan controllers are switched on.'),
   entry('network.cni', ['platform', 'missingObjects'], 'The running CNI agent, and the objects of flannel.'),
   entry(
@@ -166,7 +166,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'These keys say where a new VM or disk is created. Either may be moved afterwards.',
   ),
   entry('image.factory', [], 'Every factory builds the same system from a schematic.'),
-  entry('boot.*', [], "Talos cannot read the firmware's boot order or a medium that it has not booted."),
+  entry('boot.*', [], "Talos cannot read the firmware's boot order or boot media that it has not booted."),
   entry(
     'extends ichor literal network image proxmox classes classes.NAME.extends nodes nodes.NAME.class',
     [],

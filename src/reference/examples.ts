@@ -162,9 +162,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'image bundle serve': [['ichor image bundle serve bundle --listen 10.0.4.2:8080', 'Serve a bundle to the nodes']],
   rehearse: [['ichor rehearse', 'Create the cluster on simulated machines']],
   sim: [['ichor sim --speed 10', 'Start machines for `ichor apply --world world.json`']],
-  'import cluster': [
-    ['ichor import cluster --talosconfig ./talosconfig', 'Import a running cluster and its secrets'],
-  ],
+  'import cluster': [['ichor import cluster --talosconfig ./talosconfig', 'Import a running cluster and its secrets']],
   'import talhelper': [['ichor import talhelper --to cluster.yaml', 'Convert the talconfig.yaml in this directory']],
   'import topf': [['ichor import topf --to cluster.yaml', 'Convert the topf.yaml in this directory']],
   'import talosctl': [

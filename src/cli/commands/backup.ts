@@ -43,7 +43,11 @@ const create = buildCommand<CreateFlags, [], IchorContext>({
       ...fileFlag,
       to: place,
       plaintext: { kind: 'boolean', brief: 'Do not encrypt the backup', default: false },
-      volumes: { kind: 'boolean', brief: 'Back up PVCs instead of etcd, and wait until the backup finishes', default: false },
+      volumes: {
+        kind: 'boolean',
+        brief: 'Back up PVCs instead of etcd, and wait until the backup finishes',
+        default: false,
+      },
       ...worldFlag,
       ...outputFlag,
     },
@@ -110,15 +114,15 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
       time: {
         kind: 'parsed',
         parse: String,
-        brief:
-          'With --volumes: use the newest backup up to this UTC time, such as 2027-01-03 or "2027-01-03 14:00"',
+        brief: 'With --volumes: use the newest backup up to this UTC time, such as 2027-01-03 or "2027-01-03 14:00"',
         optional: true,
         placeholder: 'TIME',
       },
       history: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --volumes: restore from this history (a series of backups in `ichor backup list`), which can belong to another PVC',
+        brief:
+          'With --volumes: restore from this history (a series of backups in `ichor backup list`), which can belong to another PVC',
         optional: true,
         variadic: ',',
         placeholder: 'ID',

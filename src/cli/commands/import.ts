@@ -68,7 +68,11 @@ const importFlags = {
 
 const projectFlags = {
   ...importFlags,
-  offline: { kind: 'boolean', brief: 'Do not look up the extensions of schematics in the Image Factory', default: false },
+  offline: {
+    kind: 'boolean',
+    brief: 'Do not look up the extensions of schematics in the Image Factory',
+    default: false,
+  },
 } as const;
 
 function textFlag(brief: string, placeholder: string) {
@@ -95,7 +99,6 @@ const secretsTo = {
   optional: true,
   placeholder: 'secrets.sops.yaml',
 } as const;
-
 
 const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
   loader: async () => (await import('./import-cluster.run.ts')).runImportCluster,
@@ -134,9 +137,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
     flags: {
       ...projectFlags,
       envFile: listFlag('Variable files, as for `talhelper genconfig --env-file` (default: talenv.yaml …)'),
-      secretFile: listFlag(
-        'Secret files, as for `talhelper genconfig --secret-file` (default: talsecret.yaml …)',
-      ),
+      secretFile: listFlag('Secret files, as for `talhelper genconfig --secret-file` (default: talsecret.yaml …)'),
     },
     aliases: { o: 'output' },
     positional: {
@@ -282,7 +283,8 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, followed by the settings to import as the plan shows them (default: all that are missing from the cluster file)',
+        brief:
+          'The node, followed by the settings to import as the plan shows them (default: all that are missing from the cluster file)',
         parse: String,
         placeholder: 'NODE SETTING',
       },

@@ -84,10 +84,20 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       talos: optionalText('Talos version (default: the newest that this release of Ichor knows)', 'vX.Y.Z'),
       kubernetes: optionalText('Kubernetes version (default: the newest that Talos and the CNI support)', 'vX.Y.Z'),
       repo: optionalText('Also create a starter Flux repository, which you then push to this URL', 'URL'),
-      tokenFile: optionalText('With an HTTPS --repo: a file that contains a token for Flux, or - for standard input', 'FILE'),
-      public: { kind: 'boolean', brief: 'With an HTTPS --repo: the repository is public, so Flux needs no token', default: false },
+      tokenFile: optionalText(
+        'With an HTTPS --repo: a file that contains a token for Flux, or - for standard input',
+        'FILE',
+      ),
+      public: {
+        kind: 'boolean',
+        brief: 'With an HTTPS --repo: the repository is public, so Flux needs no token',
+        default: false,
+      },
       knownHosts: optionalText('With an SSH --repo: the server’s host keys (default: ask the server)', 'FILE'),
-      loadBalancerRange: optionalText('With --repo and --cni cilium: unused addresses for LoadBalancer Services', 'FIRST-LAST'),
+      loadBalancerRange: optionalText(
+        'With --repo and --cni cilium: unused addresses for LoadBalancer Services',
+        'FIRST-LAST',
+      ),
       print: { kind: 'boolean', brief: 'Print the cluster file instead of writing it', default: false },
       age: recipientFlag,
       schema: {

@@ -30,7 +30,6 @@ function parseDays(text: string): number {
   return days;
 }
 
-
 const flags = {
   ...fileFlag,
   print: { kind: 'boolean', brief: 'Print the config instead of merging it into a file', default: false },

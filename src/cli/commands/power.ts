@@ -32,7 +32,6 @@ const cutFlags = {
   force: { kind: 'boolean', brief: 'Skip the drain, and do not wait for the node’s current operation', default: false },
 } as const;
 
-
 const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   loader: async () => (await import('./power-status.run.ts')).runPowerStatus,
   parameters: {

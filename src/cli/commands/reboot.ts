@@ -11,7 +11,6 @@ import { DOWNTIME_CHECKS, RUN_EXIT_CODES } from '../shared-help.ts';
 const aliases = { f: 'file', y: 'yes', o: 'output' } as const;
 const positional = { kind: 'tuple', parameters: [nodeParameter] } as const;
 
-
 interface RebootFlags extends RebootingFlags {
   readonly all: boolean;
 }

@@ -51,7 +51,11 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
         optional: true,
         variadic: ',',
       },
-      again: { kind: 'boolean', brief: 'Start over, and also wipe the nodes that an unfinished rebuild has recreated', default: false },
+      again: {
+        kind: 'boolean',
+        brief: 'Start over, and also wipe the nodes that an unfinished rebuild has recreated',
+        default: false,
+      },
       submit: {
         kind: 'boolean',
         brief: 'Submit the schematics to the Image Factory, and wait for the images',

@@ -25,8 +25,7 @@ export const recoverCommand = buildCommand<RecoverFlags, [], IchorContext>({
       },
       submit: {
         kind: 'boolean',
-        brief:
-          'Submit schematics to the Image Factory, and wait for the installers before installing a new machine',
+        brief: 'Submit schematics to the Image Factory, and wait for the installers before installing a new machine',
         default: true,
       },
     },

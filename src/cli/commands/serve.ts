@@ -132,7 +132,8 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
       addresses: {
         kind: 'parsed',
         parse: String,
-        brief: 'Also act as the DHCP server on a network that has none. Unknown machines get an address from this range',
+        brief:
+          'Also act as the DHCP server on a network that has none. Unknown machines get an address from this range',
         optional: true,
         placeholder: 'FIRST-LAST',
       },

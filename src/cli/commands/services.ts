@@ -17,7 +17,12 @@ export const servicesCommand = buildCommand<ServicesFlags, [string, string?], Ic
       kind: 'tuple',
       parameters: [
         nodeParameter,
-        { brief: 'Show only this service, with its event history', parse: String, placeholder: 'SERVICE', optional: true },
+        {
+          brief: 'Show only this service, with its event history',
+          parse: String,
+          placeholder: 'SERVICE',
+          optional: true,
+        },
       ],
     },
   },

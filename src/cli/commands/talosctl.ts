@@ -8,7 +8,6 @@ import { TEMPORARY_CREDENTIALS } from '../shared-help.ts';
 
 export interface ProgramFlags extends FileFlags, WorldFlags {}
 
-
 export const talosctlCommand = buildCommand<ProgramFlags, string[], IchorContext>({
   loader: async () => (await import('./talosctl.run.ts')).runTalosctl,
   parameters: {

@@ -17,7 +17,10 @@ const text = { kind: 'parsed', parse: notEmpty, optional: true } as const;
 const toggle = { kind: 'boolean', default: false, withNegated: false } as const;
 
 export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContext> = {
-  apply: { ...toggle, brief: 'Automatically apply changes that need no --confirm. Nodes are taken down only in a maintenance window' },
+  apply: {
+    ...toggle,
+    brief: 'Automatically apply changes that need no --confirm. Nodes are taken down only in a maintenance window',
+  },
   order: {
     ...text,
     variadic: ',',

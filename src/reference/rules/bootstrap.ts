@@ -2,11 +2,7 @@
 import type { RuleEntries } from './rule-entry.ts';
 
 export const BOOTSTRAP_RULES = {
-  'bootstrap-item': [
-    'error',
-    'An item of `bootstrap` has no source, or is defined twice.',
-    "Follow the hint.",
-  ],
+  'bootstrap-item': ['error', 'An item of `bootstrap` has no source, or is defined twice.', 'Follow the hint.'],
   'bootstrap-unreadable': [
     'warning',
     'A Secret file of the chain is missing, or Ichor cannot read a helmfile.',
@@ -52,7 +48,7 @@ export const BOOTSTRAP_RULES = {
   'git-secret-locked': [
     'warning or notice',
     "A Secret in Git is not encrypted for Flux's age key, or its Kustomization has no `decryption`.",
-    "Follow the hint.",
+    'Follow the hint.',
     'in-plan',
   ],
   'git-key-missing': [
@@ -68,7 +64,7 @@ export const BOOTSTRAP_RULES = {
   'git-not-checked': [
     'notice',
     'The checkout cannot be read or built, or this command cannot open a key or a Secret that its check needs.',
-    "Follow the hint.",
+    'Follow the hint.',
   ],
   'git-kind-encrypted': [
     'notice',
@@ -106,7 +102,7 @@ export const BOOTSTRAP_RUN_RULES = {
   'bootstrap-fails': [
     'warning',
     'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods, a Service or a sync that cannot start.',
-    "Follow the hint.",
+    'Follow the hint.',
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'bootstrap-not-rendered': [
@@ -124,7 +120,7 @@ export const BOOTSTRAP_RUN_RULES = {
   'gitops-credential': [
     'warning',
     'A token or key under `gitops` cannot work, such as a public key in place of the private one. An installed tool keeps its value, and an install fails.',
-    "Follow the hint.",
+    'Follow the hint.',
     'in-plan',
   ],
   'gitops-placeholder': [

@@ -164,7 +164,7 @@ export const CONFIG_RULES = {
   'patch-refused': [
     'error or warning',
     "A patch cannot be applied to the node's config.",
-    "Follow the hint.",
+    'Follow the hint.',
     'advice',
   ],
   'patch-repeated': [

@@ -11,7 +11,7 @@ export const FEATURE_RULES = {
   'blockfile-scratch': [
     'error',
     "Firecracker's snapshotter does not work with these options or this Talos version.",
-    "Follow the hint.",
+    'Follow the hint.',
   ],
   'backup-job-store': [
     'warning',
@@ -30,7 +30,7 @@ export const FEATURE_RULES = {
     'This feature has no add-on, or Ichor cannot install its add-on.',
     'Remove `install`, and install the add-on with GitOps.',
   ],
-  'feature-option-invalid': ['error', 'An option of a feature is malformed.', "Follow the hint."],
+  'feature-option-invalid': ['error', 'An option of a feature is malformed.', 'Follow the hint.'],
   'feature-option-missing': [
     'error',
     'A required option of a feature is missing.',
@@ -79,7 +79,7 @@ export const FEATURE_RULES = {
   'addon-values': [
     'warning',
     'A value of an add-on contradicts the cluster file, Talos or another value.',
-    "Follow the hint.",
+    'Follow the hint.',
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'addon-values-nested': [
@@ -114,13 +114,13 @@ export const FEATURE_RULES = {
   'gitops-address': [
     'warning or notice',
     '`repo` is no URL to clone, or `knownHosts` is damaged or lacks its server. It is a notice if the sync could work all the same.',
-    "Follow the hint.",
+    'Follow the hint.',
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'gitops-cluster': [
     'warning',
     "The GitOps tool's default manifests do not fit this cluster, such as its DNS domain.",
-    "Follow the hint.",
+    'Follow the hint.',
     { breaks: ['addon-install', 'addon-update'] },
   ],
   'gitops-tools': ['error', '`gitops` sets both Argo CD and Flux.', 'Keep one.'],

@@ -140,11 +140,7 @@ export const NETWORK_RULES = {
     'Remove the value. Ichor sets it.',
     { breaks: ['bootstrap'] },
   ],
-  'kube-vip': [
-    'error',
-    'The settings of kube-vip do not fit the VIP or the control planes.',
-    "Follow the hint.",
-  ],
+  'kube-vip': ['error', 'The settings of kube-vip do not fit the VIP or the control planes.', 'Follow the hint.'],
   'kubeprism-off': [
     'warning or notice',
     'Without kube-proxy and KubePrism, the CNI has no stable address for the Kubernetes API.',

@@ -201,7 +201,7 @@ export const RUN_RULES = {
     'Restart the pods afterwards, or remove the patch that sets the issuer.',
     'in-plan',
   ],
-  'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the hint."],
+  'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', 'Follow the hint.'],
   'kubernetes-upgrade-follows': [
     'notice',
     'The planned changes unblock the Kubernetes upgrade, which then follows in the same run.',
@@ -226,7 +226,7 @@ export const RUN_RULES = {
     'Check for other machines before you cut the power.',
     'in-plan',
   ],
-  'move-blocked': ['error', 'A move to another network cannot begin, or is unfinished.', "Follow the hint."],
+  'move-blocked': ['error', 'A move to another network cannot begin, or is unfinished.', 'Follow the hint.'],
   'move-outside': [
     'notice',
     "Something outside the cluster may still use a node's old address.",

@@ -8,12 +8,7 @@ export const WAIT_RULES = {
     "Follow the finding's hint, which is the doctor's fix.",
     'in-plan',
   ],
-  'would-be-refused': [
-    'warning',
-    'The run would be refused in its present form.',
-    "Follow the hint.",
-    'in-plan',
-  ],
+  'would-be-refused': ['warning', 'The run would be refused in its present form.', 'Follow the hint.', 'in-plan'],
   'would-wait': [
     'any',
     'The run would wait before it starts a step.',

@@ -26,7 +26,6 @@ const shared = {
   aliases: { f: 'file', n: 'node', o: 'output' },
 } as const;
 
-
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runList),
   parameters: { ...shared, positional: nodeOrFileArgument },
@@ -93,7 +92,9 @@ const id = buildCommand<OutputFlags, [string], IchorContext>({
     aliases: { o: 'output' },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'A schematic in YAML or JSON, or - for standard input', parse: String, placeholder: 'FILE' }],
+      parameters: [
+        { brief: 'A schematic in YAML or JSON, or - for standard input', parse: String, placeholder: 'FILE' },
+      ],
     },
   },
   docs: docsOf(
@@ -183,7 +184,8 @@ const usb = buildCommand<UsbFlags, [string?], IchorContext>({
       confirm: {
         kind: 'parsed',
         parse: String,
-        brief: 'Confirm without a prompt. Pass the device to erase, and publish:HOST to allow submitting to a public Image Factory',
+        brief:
+          'Confirm without a prompt. Pass the device to erase, and publish:HOST to allow submitting to a public Image Factory',
         optional: true,
         variadic: ',',
         placeholder: 'NAME',

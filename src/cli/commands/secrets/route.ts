@@ -17,7 +17,7 @@ import type { FromNodeFlags } from './from-node.ts';
 const plaintextFlag = { kind: 'boolean', brief: 'Write the bundle unencrypted', default: false } as const;
 const fileArgument = {
   kind: 'tuple',
-  parameters: [{ brief: 'The file', parse: String, placeholder: 'FILE' }],
+  parameters: [{ brief: 'The secrets file', parse: String, placeholder: 'FILE' }],
 } as const;
 const text = (brief: string, placeholder: string) =>
   ({ kind: 'parsed', parse: String, brief, optional: true, placeholder }) as const;
@@ -52,10 +52,7 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
   parameters: {
     flags: {
       ...writeFlags,
-      talosVersion: text(
-        'The cluster’s initial Talos version (default: from cluster.yaml, or the newest)',
-        'vX.Y.Z',
-      ),
+      talosVersion: text('The cluster’s initial Talos version (default: from cluster.yaml, or the newest)', 'vX.Y.Z'),
     },
     aliases: { o: 'to' },
   },
