@@ -8,7 +8,7 @@ import { code, fenced, link, page, prose, table } from './markdown.ts';
 
 const INTRODUCTION = `One YAML file, \`cluster.yaml\`, describes a cluster. \`ichor init\` writes a first one, and \`ichor explain KEY\` prints any entry of this page.
 Editors complete and check the file with \`schema/cluster.schema.json\`. In the paths below, \`NAME\` is any name in a map, and \`[]\` is an item of a list.
-A size has a unit: \`500GB\` is decimal, and \`8GiB\` is binary.`;
+A size has a unit: \`500GB\` is decimal, and \`8GiB\` is binary. If no default is shown, the key is optional and has none.`;
 
 const LAYERS = `## Layers
 
@@ -35,7 +35,7 @@ A base file has the same keys as a cluster file, and can leave out required ones
 
 ## Patch files
 
-An item of \`patches\` that begins with \`@\` names a file. The path is relative to the file that has the item, and YAML needs the quotes.
+An item of \`patches\` that begins with \`@\` refers to a file. The path is relative to the file that has the item, and YAML needs the quotes.
 
 \`\`\`yaml
 patches:
@@ -85,7 +85,7 @@ export function clusterFilePage(): string {
 function section(heading: string, key: KeyFacts, keys: readonly KeyFacts[]): readonly string[] {
   const layers = layersOf(key);
   const below = keys.length === 1 ? keys : keys.filter((one) => one !== key);
-  const facts = `Type: ${key.type}. ${key.byDefault.startsWith('required') ? `R${key.byDefault.slice(1)}` : `Default: ${key.byDefault}`}.`;
+  const facts = `Type: ${key.type}.${defaultOf(key)}`;
 
   return [
     `## ${heading}`,
@@ -94,6 +94,11 @@ function section(heading: string, key: KeyFacts, keys: readonly KeyFacts[]): rea
     fenced('yaml', exampleLines(key)),
     ...(keys.length === 1 ? [] : [keyTable(below, '')]),
   ];
+}
+
+function defaultOf({ byDefault }: KeyFacts): string {
+  if (byDefault === 'none') return '';
+  return byDefault.startsWith('required') ? ` R${byDefault.slice(1)}.` : ` Default: ${byDefault}.`;
 }
 
 export function featuresPage(): string {
@@ -110,9 +115,9 @@ export function featuresPage(): string {
         addon === undefined ? '' : 'yes',
       ]),
     ),
-    FEATURES.flatMap(({ name, title }) => {
+    FEATURES.flatMap(({ name }) => {
       const own = options.filter((option) => option.name.startsWith(`features.${name}.`));
-      return own.length === 0 ? [] : [`## ${name}`, `${prose(title)}.`, keyTable(own, 'cluster-file.md')];
+      return own.length === 0 ? [] : [`## ${name}`, keyTable(own, 'cluster-file.md')];
     }),
     '## Hardware',
     table(
@@ -122,17 +127,41 @@ export function featuresPage(): string {
   );
 }
 
+/** If a change of any key has the same effect, the table states it once instead of in a column. */
 function keyTable(keys: readonly KeyFacts[], file: string): string {
+  const head = ['Key', 'Type', 'Default', 'Description'];
+  const cellsOf = (key: KeyFacts): readonly string[] => [
+    shortName(key),
+    key.type.replace('secret reference', link('Secret references', 'secret reference', file)),
+    key.byDefault === 'none' ? '' : key.byDefault,
+    `${descriptionOf(key, keys)}\nExample: ${code(key.example)}`,
+  ];
+
+  const changes = new Set(keys.map((key) => changeOf(key, file)));
+  if (changes.size === 1)
+    return `${table(head, keys.map(cellsOf))}\n\n${prose(`On change of these keys: ${[...changes].join('')}`)}`;
+
   return table(
-    ['Key', 'Type', 'Default', 'Description', 'On change'],
-    keys.map((key) => [
-      code(key.name.replace(/^features\.(?!NAME)[^.]+\.|^nodes\.NAME\.(?=links)/, '')),
-      key.type.replace('secret reference', link('Secret references', 'secret reference', file)),
-      key.byDefault,
-      `${key.description}${sharedWith(key)}\nExample: ${code(key.example)}`,
-      changeOf(key, file),
-    ]),
+    [...head, 'On change'],
+    keys.map((key) => [...cellsOf(key), changeOf(key, file)]),
   );
+}
+
+function shortName({ name }: KeyFacts): string {
+  return code(name.replace(/^features\.(?!NAME)[^.]+\.|^nodes\.NAME\.(?=links)/, ''));
+}
+
+/** A shorter description is quicker to read again than to look up. */
+const MIN_REFERRED_LENGTH = 50;
+
+/** A long description that an earlier row has too becomes a reference to that row. */
+function descriptionOf(key: KeyFacts, rows: readonly KeyFacts[]): string {
+  const first = rows.find(({ description }) => description === key.description) ?? key;
+  const isRepeated = first !== key && key.description.length >= MIN_REFERRED_LENGTH;
+  const shared = sharedWith(key);
+
+  if (!isRepeated) return `${key.description}${shared}`;
+  return `Like ${shortName(first)}.${shared.includes(code(first.name)) ? '' : shared}`;
 }
 
 function changeOf({ change, changeNote }: KeyFacts, file: string): string {

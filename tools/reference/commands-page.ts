@@ -1,8 +1,20 @@
-/** `commands.md`: the help of every command, with the flags that many share listed once. */
+/** `commands.md`: the help of every command, with the flags and notes that several share listed once. */
+import * as shared from '../../src/cli/shared-help.ts';
 import { VARIABLES } from '../../src/reference/computer.ts';
 import { helpOf, type Help, type Parameter } from './command-help.ts';
 import { isCommand, loadTargets } from './command-tree.ts';
-import { code, fenced, link, page, prose, table } from './markdown.ts';
+import { code, fenced, link, list, page, prose, table } from './markdown.ts';
+
+/** By heading. */
+const SHARED_NOTES = {
+  'Exit codes of a run': shared.RUN_EXIT_CODES,
+  'Checks before downtime': shared.DOWNTIME_CHECKS,
+  'Checks before a power cut': shared.POWER_CHECKS,
+  'Import results': shared.IMPORT_RESULTS,
+  'Images without a cluster file': shared.IMAGES_WITHOUT_FILE,
+  'Replacing a context': shared.REPLACING_CONTEXTS,
+  'Temporary credentials': shared.TEMPORARY_CREDENTIALS,
+};
 
 export async function commandsPage(): Promise<string> {
   const targets = await loadTargets();
@@ -26,18 +38,22 @@ export async function commandsPage(): Promise<string> {
 
   return page(
     'Commands',
-    `\`ichor help COMMAND\` prints the same text, with the ${link('Common flags', 'common flags')}. See also [exit codes](exit-codes.md), [JSON output](json-output.md) and the ${link('Environment', 'environment')}.`,
+    `\`ichor help COMMAND\` prints the same text, including the ${link('Common flags', 'common flags')}. \`ichor help all\` lists the commands with their summaries. See also [exit codes](exit-codes.md), [JSON output](json-output.md) and the ${link('Environment', 'environment')}.`,
     table(
-      ['Task', 'Command', 'What it does'],
-      commands.map(({ name, group, target }, index) => [
-        commands[index - 1]?.group === group ? '' : group,
-        link(`ichor ${name}`, code(name)),
-        target.brief,
+      ['Task', 'Commands'],
+      [...Map.groupBy(targets, ({ group }) => group)].map(([group, all]) => [
+        group,
+        all
+          .filter(({ name }) => !name.includes(' '))
+          .map(({ name }) => link(`ichor ${name}`, code(name)))
+          .join(', '),
       ]),
     ),
     '## Common flags',
-    'A command takes those that its usage shows. Where one means something else, the command lists it again.',
-    parameterTable(common),
+    'A command takes the flags and arguments that its usage shows. If one means something else there, the command lists it again.',
+    parameterList(common),
+    '## Common notes',
+    Object.entries(SHARED_NOTES).flatMap(([heading, text]) => [`### ${heading}`, prose(text)]),
     blocks,
     '## Environment',
     table(
@@ -48,20 +64,31 @@ export async function commandsPage(): Promise<string> {
   );
 }
 
-const MIN_SHARERS = 10;
+const MIN_SHARERS = 3;
 
 function isSame(one: Parameter, other: Parameter): boolean {
   return one.name === other.name && one.meaning === other.meaning;
 }
 
-/** The flags that many commands describe alike. */
-function commonFlags(helps: readonly Help[]): readonly Parameter[] {
-  const all = helps.flatMap(({ parameters }) => parameters).filter(({ name }) => name.startsWith('-'));
+/** `--node` for `-n, --node...`. */
+function longName({ name }: Parameter): string {
+  return name.replace(/^-\w, |\.\.\.$/g, '');
+}
 
-  return all.filter((flag) => {
-    const alike = all.filter((other) => isSame(flag, other));
-    return alike[0] === flag && alike.length >= MIN_SHARERS;
-  });
+/** The most frequent meaning of each flag or argument, if several commands share it. Sorted by name. */
+function commonFlags(helps: readonly Help[]): readonly Parameter[] {
+  const byName = Map.groupBy(
+    helps.flatMap(({ parameters }) => parameters),
+    longName,
+  );
+
+  return [...byName.values()]
+    .flatMap((namesakes) => {
+      const sharers = (flag: Parameter): number => namesakes.filter((other) => isSame(flag, other)).length;
+      const [usual] = namesakes.toSorted((a, b) => sharers(b) - sharers(a));
+      return usual !== undefined && sharers(usual) >= MIN_SHARERS ? [usual] : [];
+    })
+    .toSorted((a, b) => longName(a).localeCompare(longName(b), 'en'));
 }
 
 /** Only commands stand in code blocks, so that the text wraps on a phone. */
@@ -70,8 +97,10 @@ function blocksOf({ usage, paragraphs, parameters, examples }: Help, common: rea
 
   return [
     fenced('text', usage),
-    ...paragraphs.map((lines) => (lines.some(isAligned) ? fenced('text', lines) : prose(lines.join(' ')))),
-    ...(own.length === 0 ? [] : [parameterTable(own)]),
+    ...paragraphs.map((lines) =>
+      lines.some(isAligned) ? fenced('text', lines) : prose(withLinksToNotes(lines.join(' '))),
+    ),
+    ...(own.length === 0 ? [] : [parameterList(own)]),
     fenced('sh', examples),
   ];
 }
@@ -80,9 +109,15 @@ function isAligned(line: string): boolean {
   return line.includes('  ');
 }
 
-function parameterTable(parameters: readonly Parameter[]): string {
-  return table(
-    ['Flag or argument', 'Meaning'],
-    parameters.map(({ name, meaning }) => [code(name), meaning]),
-  );
+/** Replaces each shared note with a link to it. */
+function withLinksToNotes(paragraph: string): string {
+  let text = paragraph;
+  for (const [heading, note] of Object.entries(SHARED_NOTES))
+    text = text.replace(note, `See ${link(heading, heading.toLowerCase())}.`);
+
+  return text;
+}
+
+function parameterList(parameters: readonly Parameter[]): string {
+  return list(parameters.map(({ name, meaning }) => `${code(name)}: ${meaning}`));
 }

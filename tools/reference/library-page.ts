@@ -31,10 +31,10 @@ export function exportsOf(entry: string): readonly Export[] {
 export function libraryPage(): string {
   return page(
     'The library',
-    "`import 'ichor'` runs the same operations as the command line, with the same checks. [The guide](../guide/library.md) has an example, and the package has the full TypeScript types.",
+    "`import 'ichor'` runs the same operations as the command line, with the same checks. [The guide](../guide/library.md) has an example, and the package has the full TypeScript types. This page omits their `readonly` modifiers.",
     '## ichor',
     exportTables('src/index.ts'),
-    'Values have more fields than this page names. Any release may change those.',
+    'Values have more fields than this page lists. Any release may change those.',
     '## Cluster files, configs and images',
     declarationsIn('src/spec/public-cluster.ts', 'src/app/library/files.ts'),
     fieldTable(FIELDS),
@@ -70,7 +70,7 @@ function declarationsIn(...files: readonly string[]): string {
       ) ?? [],
   );
 
-  return fenced('ts', [declarations.join('\n\n').replaceAll(/^export /gm, '')]);
+  return fenced('ts', [declarations.join('\n\n').replaceAll(/^export |\breadonly /gm, '')]);
 }
 
 function fieldTable(fields: Readonly<Record<string, string>>): string {

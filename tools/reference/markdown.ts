@@ -11,6 +11,11 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
   return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
 }
 
+/** For entries with long sentences, which a table would squeeze into narrow columns. */
+export function list(items: readonly string[]): string {
+  return items.map((item) => `- ${prose(item)}`).join('\n');
+}
+
 export function code(text: string): string {
   return text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``;
 }

@@ -5,8 +5,8 @@ import { LOCAL_FILES } from '../../src/reference/computer.ts';
 import { CONSENTS } from '../../src/reference/consents.ts';
 import { RULE_GROUPS, type RuleGroup } from '../../src/reference/rules/rules.ts';
 import { TERMS } from '../../src/reference/terms.ts';
-import { code, fenced, link, page, table } from './markdown.ts';
-import { consequenceText } from '../../src/reference/rules/rule-entry.ts';
+import { code, fenced, link, list, page, table } from './markdown.ts';
+import { consequenceText, type RuleEntry } from '../../src/reference/rules/rule-entry.ts';
 
 export function indexPage(): string {
   return page(
@@ -39,34 +39,38 @@ export function indexPage(): string {
 export function consentsPage(): string {
   return page(
     'Consents',
-    `Ichor needs your consent for anything that loses data or availability. In a terminal it asks, and names the loss.
+    `Ichor needs your consent for anything that loses data or availability. In a terminal it asks, and shows what would be lost.
 The plan includes the work that the consents allow, and one question covers them all and approves it. Only a data disk or a volume that is erased has a question of its own.
 Without a terminal, the last hint has all the consents that are missing, except a \`skip:\`, which you have to add yourself.
 With \`--yes\`, in a script and with a saved plan, it takes consents only from \`--confirm\`. \`--yes\` approves the plan and gives no consent.`,
     fenced('sh', ['ichor apply --yes --confirm reboot:cp-1,erase:w-1/nvme0n1']),
-    '`ichor plan` and a refusal print the consents that are missing, and `--dry-run` ends with the whole command, unless that would break a node. In JSON they are in `plan.consents`. A consent that names nothing in the cluster is a warning, and a value without an action, such as `cp-1`, is refused.',
+    '`ichor plan` and a refusal print the consents that are missing, and `--dry-run` ends with the whole command, unless that would break a node. In JSON they are in `plan.consents`. A consent that matches nothing in the cluster is a warning, and a value without an action, such as `cp-1`, is refused.',
     table(
       ['`--confirm`', 'Allows'],
       Object.entries(CONSENTS).map(([word, allows]) => [code(word), allows]),
     ),
-    'Ichor never asks whether to `skip`, `suspend`, `sync`, `overwrite` or `orphan`, or to lose the kept Secrets. The message about the obstacle names the consent.',
+    'Ichor never asks whether to `skip`, `suspend`, `sync`, `overwrite` or `orphan`, or to lose the kept Secrets. The message about the obstacle shows the consent to pass.',
   );
 }
 
-const FOUND_BY: Readonly<Record<RuleGroup['about'], string>> = {
-  file: '`ichor check` reports these. You can accept the warnings and notices.',
-  machines:
+/** The title and introduction of each part of the page. */
+const PARTS: Readonly<Record<RuleGroup['about'], readonly [title: string, introduction: string]>> = {
+  file: ['Rules about the file', '`ichor check` reports these. You can accept the warnings and notices.'],
+  machines: [
+    'Rules about machines',
     '`ichor plan` and `ichor check --live` report these, and `ichor check` those that the file alone shows. You can accept the warnings and notices.',
-  run: 'A plan reports these. They describe one run, so you cannot accept them in the file.',
-  secrets: '`ichor secrets check` reports these.',
-  accept: '`ichor check` reports these.',
+  ],
+  run: ['Rules about a run', 'A plan reports these. They describe one run, so you cannot accept them in the file.'],
+  secrets: ['Rules about secrets', '`ichor secrets check` reports these.'],
+  accept: ['Rules about `accept`', '`ichor check` reports these.'],
 };
 
 export function findingsPage(): string {
   return page(
     'Findings',
     `A finding ends with its rule in brackets, such as \`[no-identity]\`. \`ichor explain RULE\` prints its entry.
-An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action now.`,
+An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action now.
+The rules below are grouped by severity and consequence. Each entry says what is wrong, and then what to do.`,
     RULE_GROUPS.map(({ title }) => link(title)).join(' · '),
     '## Consequences',
     table(
@@ -105,21 +109,34 @@ An **error** stops the command. A **warning** says that the cluster may not work
       '- `ichor check` warns of an entry that no longer applies. For rules about machines, that takes `--live` and an answer from every node.',
       '- `accept+` appends to the entries of a base file.',
     ].join('\n'),
-    RULE_GROUPS.flatMap(({ title, about, rules }) => [
-      `## ${title}`,
-      FOUND_BY[about],
-      table(
-        ['Rule', 'Severity', 'Consequence', 'Meaning', 'What to do'],
-        Object.entries(rules).map(([name, [severity, meaning, remedy, consequence]]) => [
-          code(name),
-          severity,
-          consequence === undefined ? '' : consequenceText(consequence),
-          meaning,
-          remedy,
-        ]),
-      ),
-    ]),
+    [...Map.groupBy(RULE_GROUPS, ({ about }) => about)].flatMap(([about, groups]) => {
+      const [title, introduction] = PARTS[about];
+      return [`## ${title}`, introduction, ...groups.flatMap(ruleSection)];
+    }),
   );
+}
+
+/** Rules with the same severity and consequence share a list, so that both are stated once. Errors come first. */
+function ruleSection({ title, rules }: RuleGroup): readonly string[] {
+  const lists = Map.groupBy(Object.entries(rules), ([, entry]) => labelOf(entry));
+  const labels = [...lists.keys()].toSorted((a, b) => rankOf(a) - rankOf(b) || a.localeCompare(b, 'en'));
+
+  return [
+    `### ${title}`,
+    ...labels.flatMap((label) => [
+      `**${label}**`,
+      list((lists.get(label) ?? []).map(([name, [, meaning, remedy]]) => `${code(name)}: ${meaning} ${remedy}`)),
+    ]),
+  ];
+}
+
+function labelOf([severity, , , consequence]: RuleEntry): string {
+  const label = severity === 'any' ? 'Any severity' : `${severity.charAt(0).toUpperCase()}${severity.slice(1)}`;
+  return consequence === undefined ? label : `${label}: ${consequenceText(consequence)}`;
+}
+
+function rankOf(label: string): number {
+  return ['Error', 'Any', 'Warning', 'Notice'].findIndex((severity) => label.startsWith(severity));
 }
 
 const EXIT_CODES = {
