@@ -282,10 +282,10 @@ class Decision {
   #earlyFixText(): string {
     const doctor = `ichor doctor --file ${shellWord(this.#context.state.file)}`;
 
-    return `Correct the cause; \`${doctor}\` shows what is broken now. ${this.#wayBackText()}`;
+    return `Correct the cause; \`${doctor}\` shows what is broken now. ${this.#revertText()}`;
   }
 
-  #wayBackText(): string {
+  #revertText(): string {
     return this.#context.poll.spec.limits.onFailure === 'revert'
       ? 'The log says what the run has taken back.'
       : 'A change that breaks a node stays, since the file has `limits.onFailure: stop`.';
@@ -301,7 +301,7 @@ class Decision {
 
   #failure(message: string, { hasBreak }: Pick<ApplyRecord, 'hasBreak'>): StatusReport {
     if (hasBreak === true)
-      return { state: 'failed', message, fix: `Correct the edit, or take it out of the file. ${this.#wayBackText()}` };
+      return { state: 'failed', message, fix: `Correct the edit, or take it out of the file. ${this.#revertText()}` };
 
     const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
     return {

@@ -130,8 +130,13 @@ export function unreadyProduct(product: RunningProduct | undefined): Unready | u
   return { what: `${product.object} (${product.why ?? 'not ready'})`, runsNowhere: product.runsNowhere };
 }
 
-export function awaitReadiness({ what, runsNowhere }: Unready, wayBack: string | undefined): Judgement {
-  return { kind: 'pending', waitingFor: what, hint: [podsHint(what), wayBack].filter(Boolean).join(' '), runsNowhere };
+export function awaitReadiness({ what, runsNowhere }: Unready, rollbackHint: string | undefined): Judgement {
+  return {
+    kind: 'pending',
+    waitingFor: what,
+    hint: [podsHint(what), rollbackHint].filter(Boolean).join(' '),
+    runsNowhere,
+  };
 }
 
 export function podsHint(object: string): string {

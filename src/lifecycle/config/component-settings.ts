@@ -19,7 +19,7 @@ import {
 } from '../../observe/machine-config/kubernetes-images.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
-import { isSameMinor } from '../core/step/way-back.ts';
+import { isSameMinor } from '../core/step/revert-method.ts';
 import { isRegistrationOnlyTaint, isSendable } from './config-differences.ts';
 import { isWholeDocument, nameOfDocument, entryIndex } from '../../talos/settings/setting.ts';
 import { MACHINE_FILES, ETC_FILES } from '../../talos/settings/rows/host.ts';

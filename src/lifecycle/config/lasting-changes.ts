@@ -7,7 +7,7 @@ import { MACHINE_DISKS } from '../../talos/settings/rows/storage.ts';
 import { absentControlPlanes, absentWorkers } from '../core/plan/absent-nodes.ts';
 import { fleetOf, type Draft } from '../core/step/draft.ts';
 import { isSentAsRepair } from '../core/step/repairs.ts';
-import { isSameMinor, revertsOnFailure } from '../core/step/way-back.ts';
+import { isSameMinor, revertsOnFailure } from '../core/step/revert-method.ts';
 import { needsManifestSync } from './steps/sync-manifests.ts';
 
 /** The step argument that says why these changes stay. A file that asks for no way back gets none, so its steps are as they were. */

@@ -7,7 +7,7 @@ import { revertBoot } from './steps/revert-boot.ts';
 import { nameInstaller } from './steps/name-installer.ts';
 
 export { olderMemberFindings } from './etcd-obstacles.ts';
-export { etcdRollbackFindings } from './etcd-way-back.ts';
+export { etcdRollbackFindings } from './etcd-rollback-findings.ts';
 export { grubRollbackTarget, recordGrubRollback } from './grub-default.ts';
 export { stepsTowardUpgrade, upgradeHazardFindings } from './hazards.ts';
 export { refuseBypassedDefault } from './last-good-image.ts';

@@ -111,7 +111,7 @@ function configFindings(
     refused === undefined
       ? 'may refuse its config, which could not be read'
       : `refuses its config (${refused.slice(0, 3).join(', ')}${more})`;
-  const message = `${goesBackText(node, other)}, which ${why}: the node would then not boot`;
+  const message = `${rollbackText(node, other)}, which ${why}: the node would then not boot`;
   const instead = `set the older \`talos:\`, and run ${reinstallText(node, { wholeDisk: false })}.`;
   const hint = other.isKnown
     ? `Instead, ${instead}`
@@ -136,13 +136,13 @@ function unsupportedKubernetes({ node, facts }: NodeObservation, other: OtherIma
     {
       severity: 'warning',
       rule: 'kubernetes-outside-range',
-      message: `${goesBackText(node, other)}, which does not support its Kubernetes ${kubelet}`,
+      message: `${rollbackText(node, other)}, which does not support its Kubernetes ${kubelet}`,
       hint: 'The rollback does not downgrade Kubernetes. Upgrade the node again soon.',
       node,
     },
   ];
 }
 
-function goesBackText(node: string, { talos, isKnown }: OtherImage): string {
+function rollbackText(node: string, { talos, isKnown }: OtherImage): string {
   return isKnown ? `${node} goes back to Talos ${talos}` : `${node} may go back to Talos ${minorOf(talos)}`;
 }

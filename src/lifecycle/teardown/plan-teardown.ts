@@ -18,7 +18,7 @@ import { keepsEphemeral } from './plan-reset.ts';
 import { SYSTEM_VOLUMES } from './reset-target.ts';
 import { awaitMachine, isSettled } from './steps/await-machine.ts';
 import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
-import { reachabilityAfterWipeFindings } from './way-back.ts';
+import { reachabilityAfterWipeFindings } from './reachability-after-wipe.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface Teardown {

@@ -1,7 +1,7 @@
 /** Asks whether a boot server will hear of a wipe. */
 import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
-import { needsSharedBootServer } from './way-back.ts';
+import { needsSharedBootServer } from './reachability-after-wipe.ts';
 
 /** Sets `hasBootServer` if a node whose system disk is wiped depends on it. `only` names the node if just one is wiped. */
 export async function withBootServer(

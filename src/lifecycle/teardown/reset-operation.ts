@@ -12,7 +12,7 @@ import { installAdvice } from '../core/plan/consequences.ts';
 import { withLostWayToEtcd } from './lost-way-to-etcd.ts';
 import { checkNextInstall, nextMediumFindings } from './next-install.ts';
 import { withBootServer } from './read-boot-server.ts';
-import { bootServerFindings } from './way-back.ts';
+import { bootServerFindings } from './reachability-after-wipe.ts';
 import { confirmText } from '../core/consent/consent.ts';
 
 export function reset(

@@ -49,7 +49,7 @@ function revertScenario(name: string, controlPlanes: number, trials: readonly Tr
         const seconds = await (by === 'apply' ? breakByApply(lab, edit) : breakByWatch(lab, edit));
         lab.log(`RECOVERED: ${edit.breaks} by ${by}, ${seconds} s after the first node took the edit`);
 
-        await expectTakenBack(lab, edit);
+        await expectReverted(lab, edit);
       }
 
       lab.write(base);
@@ -93,7 +93,7 @@ async function timeOfRevert(lab: Lab, watch: Run): Promise<number> {
   return Date.now();
 }
 
-async function expectTakenBack(lab: Lab, { mark }: BreakingEdit): Promise<void> {
+async function expectReverted(lab: Lab, { mark }: BreakingEdit): Promise<void> {
   for (const node of lab.nodes) expect(await configOf(lab, node), node).not.toContain(mark);
 
   await lab.eventually(() => expectHealthy(lab));

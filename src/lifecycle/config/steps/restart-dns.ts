@@ -12,7 +12,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { defineStep, done, due } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { endRestart } from '../aftereffects.ts';
-import { BrokenError } from '../../core/step/way-back.ts';
+import { BrokenError } from '../../core/step/revert-method.ts';
 
 type RestartStep = NodeStep<{ settings: Texts }>;
 

@@ -16,8 +16,8 @@ interface Reading {
 }
 
 /** A control plane whose scheduler is down from the step's call on. Resolves with the number of the first reading that finds a break. */
-async function firstBreak(readings: readonly Reading[], { wasSound = true } = {}): Promise<number | undefined> {
-  const state = { now: 0, apiStart: 1, isApiDown: false, isDown: !wasSound, logs: new Map<string, string>() };
+async function firstBreak(readings: readonly Reading[], { wasHealthy = true } = {}): Promise<number | undefined> {
+  const state = { now: 0, apiStart: 1, isApiDown: false, isDown: !wasHealthy, logs: new Map<string, string>() };
   const services = ['cri', 'kubelet', 'etcd'].map((id) => ({ id, state: 'Running', health: 'healthy', events: [] }));
   const status = { containerStatuses: [{ restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
   const session = {
@@ -89,5 +89,5 @@ test.each<[string, readonly Reading[], number | undefined]>([
 });
 
 test('what was not sound before the step is not broken by it', async () => {
-  expect(await firstBreak(times(10, CRASH), { wasSound: false })).toBeUndefined();
+  expect(await firstBreak(times(10, CRASH), { wasHealthy: false })).toBeUndefined();
 });

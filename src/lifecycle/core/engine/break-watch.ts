@@ -26,7 +26,7 @@ import {
   stateOfComponent,
 } from '../step/components.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/way-back.ts';
+import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/revert-method.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { causeText } from '../../../health/run-causes.ts';
@@ -81,7 +81,7 @@ export class BreakWatch {
   readonly #node: string;
   /** These restarted components were healthy before the step's call, so they are watched. */
   #followed = new Map<string, Followed>();
-  #soundBefore: Texts = [];
+  #healthyBefore: Texts = [];
   #knownIds = new Set<string>();
   #before: Observation | undefined;
   #hasCalled = false;
@@ -105,8 +105,8 @@ export class BreakWatch {
   }
 
   /** Also has those that the step does not restart, since a broken component takes others down with it. */
-  get soundBefore(): Texts {
-    return this.#soundBefore;
+  get healthyBefore(): Texts {
+    return this.#healthyBefore;
   }
 
   /** Returns true while a component may yet turn out to be broken. One that has ended once and is up again has only been replaced. */
@@ -151,11 +151,11 @@ export class BreakWatch {
       const source = node && (await this.#openSource(signal));
       if (node === undefined || source === undefined) return;
 
-      const isSound = (name: string): boolean => stateOfComponent(node, name).kind === 'sound';
-      const sound = components.filter(isSound);
-      this.#soundBefore = [...new Set([...CORE_COMPONENTS, ...components])].filter(isSound);
-      this.#knownIds = new Set(await readEarlierIds(source, sound));
-      this.#followed = new Map(sound.map((name) => [name, { needs: markOfNeeds(node, name), crashes: [] }]));
+      const isHealthy = (name: string): boolean => stateOfComponent(node, name).kind === 'healthy';
+      const healthy = components.filter(isHealthy);
+      this.#healthyBefore = [...new Set([...CORE_COMPONENTS, ...components])].filter(isHealthy);
+      this.#knownIds = new Set(await readEarlierIds(source, healthy));
+      this.#followed = new Map(healthy.map((name) => [name, { needs: markOfNeeds(node, name), crashes: [] }]));
       isRead = true;
     });
 

@@ -5,7 +5,7 @@ import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changesCniValues, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
 import type { Break, BreakWatch } from './break-watch.ts';
 
 export interface Change {
@@ -49,7 +49,7 @@ export class ChangeLog {
   }
 
   /** True if a change that can be taken back was sent, or is being sent. */
-  get hasWayBack(): boolean {
+  get canRevert(): boolean {
     return this.#sentValues.size > 0 || [...this.#formerConfigs.keys()].some((step) => this.#isSent(step));
   }
 

@@ -2,7 +2,7 @@
 import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
 import type { RoundView } from '../step/step-context.ts';
 import type { Step } from '../step/step.ts';
-import { wayBackOf } from '../step/way-back.ts';
+import { wayBackOf } from '../step/revert-method.ts';
 import { breakError } from './break-watch.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { Engine } from './engine.ts';

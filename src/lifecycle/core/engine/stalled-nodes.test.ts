@@ -112,19 +112,19 @@ describe('stalled machines', () => {
     on.after(3 * MINUTE_MS, () => {
       for (const machine of on.world.machines.values()) machine.isSilent = false;
     });
-    let isTakenBack = false;
+    let isReverted = false;
 
     const result = await on.run(
       (_, signal) =>
         new Promise((_resolve, reject) => {
           signal.addEventListener('abort', () => {
-            isTakenBack = true;
+            isReverted = true;
             reject(signal.reason);
           });
         }),
     );
 
-    expect(isTakenBack).toBe(true);
+    expect(isReverted).toBe(true);
     expect(result.exit).toBe(0);
   });
 

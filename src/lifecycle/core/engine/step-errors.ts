@@ -5,7 +5,7 @@ import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 import type { Wait } from './step-wait.ts';
 import type { WaitCause } from './wait-cause.ts';
-import { BrokenError, changesCniValues } from '../step/way-back.ts';
+import { BrokenError, changesCniValues } from '../step/revert-method.ts';
 import type { ChangeLog } from './change-log.ts';
 
 export function deadlineError(

@@ -31,7 +31,7 @@ import { startViolations } from './start-violations.ts';
 import { isTestedNext, SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
-import { BrokenError, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { BrokenError, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
 import { failedAgentError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
 import { vacateVip } from '../step/move-vip.ts';
 import { endBackOff } from '../step/end-back-off.ts';

@@ -9,18 +9,18 @@ import type { VersionDowngrade } from '../step/traits.ts';
 import { confirmFlag, consentHint } from '../consent/offer.ts';
 
 export function downgradeConsents(step: Step): readonly Consent[] {
-  const { goesBack } = traitsOf(step);
+  const { downgrade } = traitsOf(step);
   const { node } = step;
-  if (goesBack === undefined || node === undefined) return [];
-  const loss = `${node} would be downgraded from ${goesBack.product} ${goesBack.from} to ${goesBack.to}`;
-  return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: outdatedFileHint(goesBack) }];
+  if (downgrade === undefined || node === undefined) return [];
+  const loss = `${node} would be downgraded from ${downgrade.product} ${downgrade.from} to ${downgrade.to}`;
+  return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: outdatedFileHint(downgrade) }];
 }
 
 /** Returns one finding per distinct downgrade. */
 export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
   const downgrades = new Map<string, { readonly downgrade: VersionDowngrade; readonly consents: Consent[] }>();
   for (const step of steps) {
-    const downgrade = traitsOf(step).goesBack;
+    const downgrade = traitsOf(step).downgrade;
     if (downgrade === undefined) continue;
     const known = downgrades.get(JSON.stringify(downgrade)) ?? { downgrade, consents: [] };
     known.consents.push(...downgradeConsents(step));

@@ -42,7 +42,7 @@ const BARRED_IMPACTS: Readonly<Record<Impact, string | undefined>> = {
 /** Traits that bar a step even if it is routine. */
 const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['startsEtcd', 'it bootstraps etcd'],
-  ['goesBack', 'it is a downgrade'],
+  ['downgrade', 'it is a downgrade'],
   ['destroys', LOSES_DATA],
   ['wipes', LOSES_DATA],
   ['emptiesEtcd', LOSES_DATA],

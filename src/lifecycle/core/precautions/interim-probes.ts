@@ -8,7 +8,7 @@ import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
 import type { ProbeArguments } from './probe-arguments.ts';
-import { changesCniValues, wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, wayBackOf } from '../step/revert-method.ts';
 
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 

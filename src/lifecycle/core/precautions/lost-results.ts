@@ -5,7 +5,7 @@ import { faultsText, isTrafficTest, type ProbeFault } from '../../../health/pod-
 import { resultKey, type HealthResult } from '../../../health/results.ts';
 import type { ProbeTries } from '../step/step-context.ts';
 import type { Texts } from '../step/step.ts';
-import { GRACE_MS } from '../step/way-back.ts';
+import { GRACE_MS } from '../step/revert-method.ts';
 
 /** Proxies, CNI agents and CoreDNS may take this long to recover from a sound change. */
 export const TRAFFIC_GRACE_MS = 3 * 60_000;

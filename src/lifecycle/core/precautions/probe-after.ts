@@ -10,7 +10,7 @@ import { isSameTest } from '../../../health/pod-probe/failure-record.ts';
 import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import { overlapsSetting } from '../../../talos/settings/setting.ts';
 import type { ActionOutcome, ProbeCause, ProbeMemory, ProbeTries, StepContext } from '../step/step-context.ts';
-import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/way-back.ts';
+import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/revert-method.ts';
 import {
   graceEnd,
   lastingLosses,

@@ -8,7 +8,7 @@ import { resultKey, type HealthResult } from '../../../health/results.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
 import type { ActionOutcome, ProbeMemory, StepContext } from '../step/step-context.ts';
-import { GRACE_MS, revertsOnFailure } from '../step/way-back.ts';
+import { GRACE_MS, revertsOnFailure } from '../step/revert-method.ts';
 import { withTry } from './lost-results.ts';
 import { keepBaseline } from './probe-note.ts';
 import type { ProbeArguments } from './probe-arguments.ts';

@@ -31,9 +31,9 @@ export function withChangesNamed(ending: Ending, outcomes: readonly StepOutcome[
 
   // The step that has failed speaks for itself: it may have taken its own call back.
   const failed = outcomes.find((outcome) => outcome.kind === 'failed' && outcome.error === ending.error)?.step;
-  const isTakenBack = (step: Step): boolean =>
+  const isReverted = (step: Step): boolean =>
     traitsOf(step).takesChangeBack === true || done.some(({ id }) => id === revertIdOf(step));
-  const changing = [...called].filter((step) => step !== failed && makesChange(step) && !isTakenBack(step));
+  const changing = [...called].filter((step) => step !== failed && makesChange(step) && !isReverted(step));
   if (wiping.length + changing.length === 0) return ending;
 
   const did = wiping.length > 0 ? `erased data on ${subjectsText(wiping)}` : `changed ${subjectsText(changing)}`;

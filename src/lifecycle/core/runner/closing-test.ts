@@ -7,7 +7,7 @@ import { probePods } from '../precautions/probe-pods.ts';
 import { affectsTraffic, isPartOfOutage } from '../precautions/with-probes.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Run } from './operation.ts';
-import { BrokenError } from '../step/way-back.ts';
+import { BrokenError } from '../step/revert-method.ts';
 
 /** Runs the round's closing pod test if it was blocked, by a run that winds down or by a step that has failed for a reason of its own. */
 export async function withClosingTest(

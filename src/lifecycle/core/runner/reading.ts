@@ -42,7 +42,7 @@ import { withMountUse } from './mount-guard.ts';
 import { withBackupObstacle, withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
-import { wayBackFindings } from '../plan/way-back-findings.ts';
+import { revertFindings } from '../plan/revert-findings.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface ReadOptions {
@@ -134,7 +134,7 @@ async function withLiveFindings(draft: Plan, review: Review): Promise<Plan> {
 
   const findings = [...draft.findings, ...((await operation.readFindings?.(deps, draft, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, draft, signal)) ?? []));
-  if (mayRefuse || operation.rotates !== undefined) findings.push(...wayBackFindings(input.cluster, draft.steps));
+  if (mayRefuse || operation.rotates !== undefined) findings.push(...revertFindings(input.cluster, draft.steps));
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: draft }, signal)));
 
   let plan = await withDrainFindings(

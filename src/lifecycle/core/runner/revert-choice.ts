@@ -4,7 +4,7 @@ import type { Change } from '../engine/change-log.ts';
 import { affectsTraffic } from '../precautions/with-probes.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changesCniValues, wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, wayBackOf } from '../step/revert-method.ts';
 
 export interface RevertChoice {
   /** These changes are reverted, the newest first. */
@@ -59,19 +59,19 @@ function choose(
 
   for (const change of changes.toReversed()) {
     const { step } = change;
-    const wayBack = wayBackOf(step);
+    const revertMethod = wayBackOf(step);
     areManifestsSynced ||= traitsOf(step).syncsManifests === true;
-    if (wayBack.kind === 'unconcerned' || !suspects.has(change)) continue;
+    if (revertMethod.kind === 'unconcerned' || !suspects.has(change)) continue;
 
     const why = [
-      wayBack.kind === 'none' && wayBack.why,
+      revertMethod.kind === 'none' && revertMethod.why,
       step.node !== undefined && closedNodes.has(step.node) && 'a later step on that node stays',
-      wayBack.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
+      revertMethod.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
     ].find((reason) => reason !== false);
     const isSynced = areManifestsSynced && traitsOf(step).precedesManifests === true;
 
     // An edit of the manifests has a step of its own, and the node's other settings do not depend on it.
-    if (why !== undefined || (isSynced && wayBack.kind !== 'config')) closedNodes.add(step.node);
+    if (why !== undefined || (isSynced && revertMethod.kind !== 'config')) closedNodes.add(step.node);
 
     if (why === undefined && !isSynced) reverted.push(change);
     else kept.push({ step, why: why ?? "Talos' manifests have been synced with it" });

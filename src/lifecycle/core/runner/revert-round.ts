@@ -15,7 +15,7 @@ import { makeRevertStep, makeValuesRevertStep, revertIdOf } from '../step/revert
 import type { ProbeMemory } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
+import { BrokenError, revertsOnFailure } from '../step/revert-method.ts';
 import type { Ending, Progress, Run } from './operation.ts';
 import { chooseForAgents, chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
 import { suspectedSettings } from './suspected-settings.ts';
@@ -143,7 +143,7 @@ async function recordSuspects({ parts, signal }: Run, suspects: string): Promise
 }
 
 /** Tells the user of an interrupted run what becomes of the changes that only this run could have reverted. Returns undefined if there are none. */
-export function lostWayBackHint(
+export function lostRevertHint(
   log: ChangeLog | undefined,
   { outcomes }: Progress,
   { failing = [] }: ProbeMemory,
@@ -176,7 +176,7 @@ async function whyPodTestMayMislead(
   if (!hasRestartedApi) return undefined;
 
   const managers = new Set(seen.nodes.map((node) => stateOfComponent(node, 'kube-controller-manager').kind));
-  return managers.has('down') && !managers.has('sound') ? 'no controller manager runs yet' : undefined;
+  return managers.has('down') && !managers.has('healthy') ? 'no controller manager runs yet' : undefined;
 }
 
 /** Emits the logs of what has broken. The events reach the journal, so the log outlives the pod that the revert replaces. */
@@ -199,7 +199,7 @@ function revertSteps({ parts }: Run, reverted: readonly Change[], outcomes: read
     if (former === undefined) continue;
 
     const drains = broke === undefined || outcomes.some((outcome) => outcome.step === step && outcome.kind === 'done');
-    const revert = { step, former, left, components: watch.soundBefore, drains };
+    const revert = { step, former, left, components: watch.healthyBefore, drains };
     steps.push(makeRevertStep(revert, stepsToAwait(parts.cluster, step.node, steps)));
   }
 

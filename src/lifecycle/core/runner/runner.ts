@@ -17,7 +17,7 @@ import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
 import { withChangesNamed } from './changes-made.ts';
 import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
-import { lostWayBackHint, revertRound, withLateBreaks } from './revert-round.ts';
+import { lostRevertHint, revertRound, withLateBreaks } from './revert-round.ts';
 import { withClosingTest } from './closing-test.ts';
 import { WindDown } from './wind-down.ts';
 import { noteCall, noteRound } from './etcd-note.ts';
@@ -71,7 +71,7 @@ export async function runOperation(
   const called = new Set<Step>();
   const ended = await runRounds(session, called, windDown).catch((reason: unknown): Ending =>
     signal.aborted
-      ? { exit: 130, message: 'stopped', hint: lostWayBackHint(windDown.log, progress, probes) ?? hint }
+      ? { exit: 130, message: 'stopped', hint: lostRevertHint(windDown.log, progress, probes) ?? hint }
       : endingForError(reason),
   );
   windDown.close();

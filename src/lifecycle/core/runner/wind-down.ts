@@ -50,6 +50,6 @@ export class WindDown {
   }
 
   #stopIfIdle(): void {
-    if (this.#request?.aborted === true && this.#log?.hasWayBack !== true) this.#stop.abort(this.#request.reason);
+    if (this.#request?.aborted === true && this.#log?.canRevert !== true) this.#stop.abort(this.#request.reason);
   }
 }

@@ -30,12 +30,12 @@ const NEEDS: Readonly<Record<string, Texts>> = {
 export const CORE_COMPONENTS: Texts = [...API_SERVER_NEEDS, ...STATIC_POD_COMPONENTS];
 
 export type ComponentState =
-  | { readonly kind: 'sound' }
+  | { readonly kind: 'healthy' }
   | { readonly kind: 'down'; readonly why: string }
   /** The node does not have it, or the observation does not tell. */
   | { readonly kind: 'absent' };
 
-const SOUND: ComponentState = { kind: 'sound' };
+const HEALTHY: ComponentState = { kind: 'healthy' };
 const ABSENT: ComponentState = { kind: 'absent' };
 
 /** Returns the components that start anew with the step's config or image, each after those that it needs. */
@@ -72,13 +72,13 @@ export function stateOfComponent(node: NodeObservation, component: string): Comp
 
   if (component === BOOT) {
     if (stage.kind === 'unread') return ABSENT;
-    return stage.value.stage === 'running' ? SOUND : { kind: 'down', why: `it is still ${stage.value.stage}` };
+    return stage.value.stage === 'running' ? HEALTHY : { kind: 'down', why: `it is still ${stage.value.stage}` };
   }
 
   if (component === NODE) {
     const registered = valueOf(kubernetesNode);
     if (registered == null) return ABSENT;
-    return registered.ready ? SOUND : { kind: 'down', why: 'it is not Ready' };
+    return registered.ready ? HEALTHY : { kind: 'down', why: 'it is not Ready' };
   }
 
   if (services.kind === 'unread' || notInEffect.kind === 'unread') return ABSENT;
@@ -87,18 +87,18 @@ export function stateOfComponent(node: NodeObservation, component: string): Comp
   if (lagging !== undefined) return { kind: 'down', why: lagging.why };
 
   const service = services.value.find(({ id }) => id === component);
-  if (service === undefined) return valueOf(starts)?.[component] === undefined ? ABSENT : SOUND;
+  if (service === undefined) return valueOf(starts)?.[component] === undefined ? ABSENT : HEALTHY;
   if (service.state !== 'Running') return { kind: 'down', why: `it is ${service.state}` };
 
   // The services of extensions have no health check.
   const isHealthy = service.health === 'healthy' || (service.health === 'unknown' && component.startsWith('ext-'));
-  return isHealthy ? SOUND : { kind: 'down', why: service.message ?? 'it is not healthy' };
+  return isHealthy ? HEALTHY : { kind: 'down', why: service.message ?? 'it is not healthy' };
 }
 
 /** Returns undefined unless all that the component needs is up. It changes when one of those restarts. */
 export function markOfNeeds(node: NodeObservation, component: string): string | undefined {
   const needs = NEEDS[component] ?? [];
-  if (needs.some((name) => stateOfComponent(node, name).kind !== 'sound')) return undefined;
+  if (needs.some((name) => stateOfComponent(node, name).kind !== 'healthy')) return undefined;
 
   return JSON.stringify([valueOf(node.facts.bootId), needs.map((name) => valueOf(node.facts.starts)?.[name])]);
 }

@@ -128,7 +128,7 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
   for (const component of revert.components) {
     const state = stateOfComponent(node, component);
     const isUnseenNode = component === NODE && valueOf(node.facts.kubernetesNode) === undefined;
-    if (state.kind === 'sound' || isUnseenNode) continue;
+    if (state.kind === 'healthy' || isUnseenNode) continue;
 
     const why = state.kind === 'down' ? state.why : 'it has not started';
     return faulty(`${component} on ${name} (${why})`, '`ichor doctor` looks for the cause.');

@@ -94,7 +94,7 @@ export interface Traits {
   /** The step destroys this data. Each subject needs a consent. */
   readonly destroys?: Erasure;
   /** The step downgrades its node, which needs consent. */
-  readonly goesBack?: VersionDowngrade;
+  readonly downgrade?: VersionDowngrade;
   /** The version that the step's node has before and after it. */
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
   /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */

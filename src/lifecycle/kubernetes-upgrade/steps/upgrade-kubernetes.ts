@@ -73,7 +73,7 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     sends: args.places,
     isOfStage: true,
     setsVersion: { product: 'Kubernetes', from: args.from, to: args.version },
-    goesBack: detectDowngrade('Kubernetes', args.from, args.version),
+    downgrade: detectDowngrade('Kubernetes', args.from, args.version),
   }),
   outcome,
   describe({ node, args }) {

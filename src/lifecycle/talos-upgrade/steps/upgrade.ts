@@ -130,7 +130,7 @@ export const upgrade = defineStep<UpgradeStep>({
     isOfStage: true,
     needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
     setsVersion: { product: 'Talos', from: args.fromTalos, to: args.talos },
-    goesBack: detectDowngrade('Talos', args.fromTalos, args.talos),
+    downgrade: detectDowngrade('Talos', args.fromTalos, args.talos),
   }),
   outcome,
   describe,

@@ -6,11 +6,11 @@ import type { Cluster } from '../../../spec/model.ts';
 import { withoutNodeName } from '../step/outcome.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { isSameMinor, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { isSameMinor, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
 import { nodesText } from './pending-text.ts';
 import { etcdVersion } from '../../../catalog/etcd-arguments.ts';
 
-export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): readonly Finding[] {
+export function revertFindings(cluster: Cluster, steps: readonly Step[]): readonly Finding[] {
   if (!revertsOnFailure(cluster)) return [];
 
   const nodesOf = (some: readonly Step[]): string => nodesText([...new Set(some.flatMap(({ node }) => node ?? []))]);
@@ -30,8 +30,8 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
 
   // A node that is only being installed has no former config to speak of.
   const lasting = steps.flatMap((step) => {
-    const wayBack = wayBackOf(step);
-    return wayBack.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: wayBack.why }] : [];
+    const revertMethod = wayBackOf(step);
+    return revertMethod.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: revertMethod.why }] : [];
   });
   const changes = steps.filter((step) => wayBackOf(step).kind !== 'unconcerned');
   const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {

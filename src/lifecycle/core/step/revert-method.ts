@@ -5,7 +5,7 @@ import type { Cluster } from '../../../spec/model.ts';
 import { kindOf, traitsOf } from './step-kind.ts';
 import type { Step } from './step.ts';
 
-export type WayBack =
+export type RevertMethod =
   /** The node gets its former settings. */
   | { readonly kind: 'config' }
   /** The node gets its former version or image, but only for a failure of its own. */
@@ -24,8 +24,8 @@ export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
   return limits.onFailure === 'revert';
 }
 
-export function wayBackOf(step: Step): WayBack {
-  const why = whyNoWayBack(step);
+export function wayBackOf(step: Step): RevertMethod {
+  const why = whyIrreversible(step);
   if (why !== undefined) return { kind: 'none', why };
 
   const { isRevertible, upgrades, changesValues } = traitsOf(step);
@@ -39,8 +39,8 @@ export function changesCniValues(step: Step): boolean {
   return wayBackOf(step).kind === 'values';
 }
 
-function whyNoWayBack(step: Step): string | undefined {
-  const { lasts, repairs, setsVersion, goesBack, followsBoot } = traitsOf(step);
+function whyIrreversible(step: Step): string | undefined {
+  const { lasts, repairs, setsVersion, downgrade, followsBoot } = traitsOf(step);
   const { sendsConfig } = kindOf(step);
   if (lasts !== undefined) return lasts;
   if (sendsConfig === undefined) return undefined;
@@ -48,7 +48,7 @@ function whyNoWayBack(step: Step): string | undefined {
   if (repairs === true) return 'it is a repair, and the former config may be broken too';
   if (sendsConfig === 'volumes') return 'it changes a volume';
   if (followsBoot === true) return 'it is part of an install';
-  if (goesBack !== undefined) return 'it is a downgrade';
+  if (downgrade !== undefined) return 'it is a downgrade';
 
   const isNewMinor = setsVersion?.product === 'Kubernetes' && !isSameMinor(setsVersion.from, setsVersion.to);
   return isNewMinor ? 'a new minor of Kubernetes may store what the former one cannot read' : undefined;
