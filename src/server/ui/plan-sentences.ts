@@ -13,7 +13,7 @@ import { laterStages, stageName } from '../../app/views/plan-stages.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import { groupBy, joinWithAnd, nodesInProse } from '../../base/node-names.ts';
 import { notesOf } from '../../app/views/plan-notes.ts';
-import { revertsOnFailure, traitsOf, wayBackOf } from '../../lifecycle/core/index.ts';
+import { revertsOnFailure, traitsOf, revertMethodOf } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 
 export interface OutcomeSentence {
@@ -125,7 +125,7 @@ function revertSentences(input: PlanViewInput): readonly string[] {
   if (!revertsOnFailure(input.cluster)) return [];
 
   const sentence = (kind: string, text: (nodes: string) => string): readonly string[] => {
-    const nodes = input.plan.steps.flatMap((step) => (wayBackOf(step).kind === kind ? (step.node ?? []) : []));
+    const nodes = input.plan.steps.flatMap((step) => (revertMethodOf(step).kind === kind ? (step.node ?? []) : []));
     return nodes.length === 0 ? [] : [text(namesIn(input, [...new Set(nodes)], nodesInProse))];
   };
 

@@ -5,7 +5,7 @@ import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changesCniValues, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
+import { changesCniValues, revertsOnFailure, revertMethodOf } from '../step/revert-method.ts';
 import type { Break, BreakWatch } from './break-watch.ts';
 
 export interface Change {
@@ -83,7 +83,7 @@ export class ChangeLog {
   async keepFormerConfig(step: Step, signal: AbortSignal): Promise<boolean> {
     if (revertsOnFailure(this.#tools.cluster) && changesCniValues(step)) this.#sentValues.add(step);
 
-    const isNeeded = revertsOnFailure(this.#tools.cluster) && ['config', 'version'].includes(wayBackOf(step).kind);
+    const isNeeded = revertsOnFailure(this.#tools.cluster) && ['config', 'version'].includes(revertMethodOf(step).kind);
     if (!isNeeded || this.#formerConfigs.has(step)) return true;
 
     const former = await this.#readConfig(step, signal);

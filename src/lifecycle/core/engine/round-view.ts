@@ -2,7 +2,7 @@
 import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
 import type { RoundView } from '../step/step-context.ts';
 import type { Step } from '../step/step.ts';
-import { wayBackOf } from '../step/revert-method.ts';
+import { revertMethodOf } from '../step/revert-method.ts';
 import { breakError } from './break-watch.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { Engine } from './engine.ts';
@@ -17,7 +17,7 @@ export function viewOfRound(engine: Engine, log: ChangeLog, open: ReadonlySet<St
 
   return {
     changed: hasUpdatedCni ? engine.cluster.nodes.map(({ name }) => name) : nodesOf(sent),
-    toChange: nodesOf([...open].filter((step) => ['config', 'version'].includes(wayBackOf(step).kind))),
+    toChange: nodesOf([...open].filter((step) => ['config', 'version'].includes(revertMethodOf(step).kind))),
     sentSettings: () =>
       log.changes.flatMap(({ former, left }) =>
         former && left ? settingDifferences(former, left, [], BOTH_OF_NODE) : [],

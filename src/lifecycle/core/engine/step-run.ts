@@ -31,7 +31,7 @@ import { startViolations } from './start-violations.ts';
 import { isTestedNext, SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
-import { BrokenError, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
+import { BrokenError, revertsOnFailure, revertMethodOf } from '../step/revert-method.ts';
 import { failedAgentError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
 import { vacateVip } from '../step/move-vip.ts';
 import { endBackOff } from '../step/end-back-off.ts';
@@ -423,7 +423,7 @@ export class StepRun {
 
     // A repair goes out whatever can be read, since it is never taken back.
     const isRead = await this.#breaks.noteBefore(observation, signal);
-    if (!isRead && revertsOnFailure(engine.cluster) && ['config', 'version'].includes(wayBackOf(step).kind))
+    if (!isRead && revertsOnFailure(engine.cluster) && ['config', 'version'].includes(revertMethodOf(step).kind))
       return `${step.node} to report the state of its services`;
 
     await engine.lease?.prepareFor(step);

@@ -6,7 +6,7 @@ import type { Cluster } from '../../../spec/model.ts';
 import { withoutNodeName } from '../step/outcome.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { isSameMinor, revertsOnFailure, wayBackOf } from '../step/revert-method.ts';
+import { isSameMinor, revertsOnFailure, revertMethodOf } from '../step/revert-method.ts';
 import { nodesText } from './pending-text.ts';
 import { etcdVersion } from '../../../catalog/etcd-arguments.ts';
 
@@ -15,9 +15,9 @@ export function revertFindings(cluster: Cluster, steps: readonly Step[]): readon
 
   const nodesOf = (some: readonly Step[]): string => nodesText([...new Set(some.flatMap(({ node }) => node ?? []))]);
   const [configs = [], versions = []] = ['config', 'version'].map((kind) =>
-    steps.filter((step) => wayBackOf(step).kind === kind),
+    steps.filter((step) => revertMethodOf(step).kind === kind),
   );
-  const trials = steps.filter((step) => step.impact === 'network' && wayBackOf(step).kind === 'unconcerned');
+  const trials = steps.filter((step) => step.impact === 'network' && revertMethodOf(step).kind === 'unconcerned');
   const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
   const synced = configs.filter((step) => hasSync && traitsOf(step).precedesManifests);
 
@@ -30,10 +30,10 @@ export function revertFindings(cluster: Cluster, steps: readonly Step[]): readon
 
   // A node that is only being installed has no former config to speak of.
   const lasting = steps.flatMap((step) => {
-    const revertMethod = wayBackOf(step);
+    const revertMethod = revertMethodOf(step);
     return revertMethod.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: revertMethod.why }] : [];
   });
-  const changes = steps.filter((step) => wayBackOf(step).kind !== 'unconcerned');
+  const changes = steps.filter((step) => revertMethodOf(step).kind !== 'unconcerned');
   const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
     const nodes = nodesOf(alike.map(({ step }) => step));
     const [{ step: first }] = alike;

@@ -8,7 +8,7 @@ import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
 import type { ProbeArguments } from './probe-arguments.ts';
-import { changesCniValues, wayBackOf } from '../step/revert-method.ts';
+import { changesCniValues, revertMethodOf } from '../step/revert-method.ts';
 
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
@@ -91,7 +91,7 @@ function upgradesKubernetes(step: Step): boolean {
 export function isRolledOut(step: Step): boolean {
   const { upgrades, completesEdit, followsBoot } = traitsOf(step);
   const isChange =
-    wayBackOf(step).kind === 'config' ||
+    revertMethodOf(step).kind === 'config' ||
     completesEdit === true ||
     (upgrades !== undefined && upgrades !== 'kubernetes');
 

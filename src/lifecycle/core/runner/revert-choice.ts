@@ -4,7 +4,7 @@ import type { Change } from '../engine/change-log.ts';
 import { affectsTraffic } from '../precautions/with-probes.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changesCniValues, wayBackOf } from '../step/revert-method.ts';
+import { changesCniValues, revertMethodOf } from '../step/revert-method.ts';
 
 export interface RevertChoice {
   /** These changes are reverted, the newest first. */
@@ -21,14 +21,14 @@ export function chooseForNodes(changes: readonly Change[]): RevertChoice {
     const isOfNode = ({ step }: Change): boolean => step.node === change.step.node;
     // A step that sends no config, such as a restart, has nothing to revert, so the edit before it is the suspect.
     const first = changes.findLastIndex(
-      (other, position) => position <= index && isOfNode(other) && wayBackOf(other.step).kind !== 'unconcerned',
+      (other, position) => position <= index && isOfNode(other) && revertMethodOf(other.step).kind !== 'unconcerned',
     );
 
     return first < 0 ? [] : changes.slice(first).filter(isOfNode);
   });
 
   const placesOf = ({ step }: Change): readonly string[] =>
-    wayBackOf(step).kind === 'config' ? (traitsOf(step).sends ?? []) : [];
+    revertMethodOf(step).kind === 'config' ? (traitsOf(step).sends ?? []) : [];
   const places = new Set(suspects.flatMap(placesOf));
   const alike = changes.filter((change) => placesOf(change).some((place) => places.has(place)));
 
@@ -59,7 +59,7 @@ function choose(
 
   for (const change of changes.toReversed()) {
     const { step } = change;
-    const revertMethod = wayBackOf(step);
+    const revertMethod = revertMethodOf(step);
     areManifestsSynced ||= traitsOf(step).syncsManifests === true;
     if (revertMethod.kind === 'unconcerned' || !suspects.has(change)) continue;
 

@@ -24,7 +24,7 @@ export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
   return limits.onFailure === 'revert';
 }
 
-export function wayBackOf(step: Step): RevertMethod {
+export function revertMethodOf(step: Step): RevertMethod {
   const why = whyIrreversible(step);
   if (why !== undefined) return { kind: 'none', why };
 
@@ -36,7 +36,7 @@ export function wayBackOf(step: Step): RevertMethod {
 }
 
 export function changesCniValues(step: Step): boolean {
-  return wayBackOf(step).kind === 'values';
+  return revertMethodOf(step).kind === 'values';
 }
 
 function whyIrreversible(step: Step): string | undefined {
