@@ -126,6 +126,8 @@ function dryRunPodFor({
 }
 
 const BY_ADMISSION = /failed calling webhook|is forbidden|denied (the )?request/;
+/** The caller may not make the request, which says nothing about the workload. */
+const BY_RBAC = /is forbidden: User ".*" cannot /;
 
 async function dryRun(
   { session, signal, onUnread }: DryRunner,
@@ -144,7 +146,7 @@ async function dryRun(
     );
   } catch (reason) {
     const message = reason instanceof ReplyError ? reason.reply.text : messageOf(reason);
-    if (BY_ADMISSION.test(message)) return [{ ...about, message }];
+    if (BY_ADMISSION.test(message) && !BY_RBAC.test(message)) return [{ ...about, message }];
     onUnread(`a dry run for ${about.object}`, reason);
   }
 

@@ -25,9 +25,10 @@ export function nextIdleWorkloads(
     .map((workload) => {
       const existed = workload.metadata.creationTimestamp < before.at - SETTLED_MS;
       const known = before.idle[keyOf(workload)];
+      const readyAt = known === undefined && existed ? before.at : known?.readyAt;
       const since = podCounts(workload).desired === 0 ? undefined : (known?.since ?? now);
 
-      return [keyOf(workload), { hadReady: known?.hadReady ?? existed, since }] as const;
+      return [keyOf(workload), { readyAt, since }] as const;
     });
 
   return { at: now, idle: Object.fromEntries(entries) };
@@ -41,14 +42,14 @@ export async function findDownWorkloads(
 ): Promise<readonly DownWorkload[]> {
   const found = workloads.map(async (workload): Promise<readonly DownWorkload[]> => {
     const { kind, metadata, spec } = workload;
-    const { hadReady = false, since: seenSince } = idle[keyOf(workload)] ?? {};
+    const { readyAt, since: seenSince } = idle[keyOf(workload)] ?? {};
     if (seenSince === undefined || isBeingDeleted(workload) || now - metadata.creationTimestamp < DOWN_AFTER_MS)
       return [];
 
     const all = await listPods(metadata.namespace ?? '');
     const pods = all.filter((pod) => isActive(pod) && selects(spec.selector, pod));
-    const since = Math.min(seenSince, unreadySince(workload, pods) || now);
-    if (now - since < DOWN_AFTER_MS || !(hadReady || showsPastReadiness(workload, pods))) return [];
+    const since = Math.max(readyAt ?? 0, Math.min(seenSince, unreadySince(workload, pods) || now));
+    if (now - since < DOWN_AFTER_MS || (readyAt === undefined && !showsPastReadiness(workload, pods))) return [];
 
     return [{ kind, name: namespacedName(workload), since, pods: pods.map((pod) => stateOf(pod, now)) }];
   });

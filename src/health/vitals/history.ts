@@ -16,8 +16,8 @@ const schema = once(() => {
       isExpected: z.boolean(),
       restart: z.object({ at: time, notice: z.enum(['announced', 'none', 'unknown']) }).optional(),
     }),
-    /** Every workload that existed at `at` and is not in `idle` had a ready pod. `since` is absent while it wants no pods. */
-    workloads: z.object({ at: time, idle: byName({ hadReady: z.boolean(), since: time.optional() }) }),
+    /** Every workload that existed at `at` and is not in `idle` had a ready pod. `readyAt` is the last poll in which one had, and `since` is absent while it wants no pods. */
+    workloads: z.object({ at: time, idle: byName({ readyAt: time.optional(), since: time.optional() }) }),
     loadBalancers: byName({ addresses: texts, former: texts, changedAt: time, seenAt: time }),
     /** The labelled Services that have accepted a connection. */
     services: byName({ address: z.string(), silentSince: time.optional() }),

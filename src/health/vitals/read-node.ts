@@ -55,6 +55,7 @@ export async function sampleNode(node: NodeEvidence, source: NodeReading, reques
     ofMachine('pressure', () => readPressure(source)),
     ofMachine('smart', () => readSmart(node, source)),
   ]);
+  if (table?.hasHungMount === true) unread.mounts = 'the volumes cannot be measured while a mount hangs';
   if (smart?.length === 0) unread.smart = NO_SMART;
 
   const mounts = table && (await withDisconnections(table.mounts, node, log?.events ?? [], source));

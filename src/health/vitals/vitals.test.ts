@@ -203,6 +203,26 @@ test.each([
   },
 );
 
+test('a pod that keeps crashing has not been down since before the watcher last saw it ready', async () => {
+  const containerStatuses = [{ restartCount: 5, state: { waiting: { reason: 'CrashLoopBackOff' } } }];
+  const status = { phase: 'Running', containerStatuses, conditions: [{ type: 'Ready', lastTransitionTime: ago(4) }] };
+  const pod = PODS.parse({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web-1', labels: { app: 'web' } },
+    status,
+  });
+  const down = [deployment({})];
+
+  const known = nextIdleWorkloads(
+    nextIdleWorkloads({ at: NOW - 5 * MINUTE, idle: {} }, down, NOW - 4 * MINUTE),
+    down,
+    NOW,
+  );
+
+  expect(await findDownWorkloads(down, known, async () => [pod])).toMatchObject([{ since: NOW - 5 * MINUTE }]);
+});
+
 test.each([
   ['is an hour old', { ...NO_HISTORY, at: NOW - 60 * MINUTE }, true],
   ['is two days old', { ...NO_HISTORY, at: NOW - 48 * 60 * MINUTE }, false],

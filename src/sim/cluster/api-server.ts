@@ -68,7 +68,11 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       : certificateUser(request.clientCertificate);
   if (user === undefined) return status(401, 'Unauthorized', 'Unauthorized');
   if (!isAuthorized(cluster.kubernetes.written, user, request.method, url.pathname))
-    return status(403, 'Forbidden', `forbidden: User cannot ${request.method.toLowerCase()} path "${url.pathname}"`);
+    return status(
+      403,
+      'Forbidden',
+      `${url.pathname} is forbidden: User "${user.name}" cannot ${request.method.toLowerCase()} resource`,
+    );
 
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');

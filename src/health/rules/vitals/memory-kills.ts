@@ -1,4 +1,3 @@
-import { counted } from '../../../base/plural.ts';
 import { inspect, type Remedy } from '../../remedy.ts';
 import { defineRule, type Detection } from '../../rule.ts';
 import { isUp } from '../../search.ts';
@@ -50,8 +49,8 @@ export const memoryKills = defineRule({
       };
 
       return [...Map.groupBy(recentKillsOf(node, at), ({ kind }) => kind)].map(([kind, kills]): Detection => {
-        const victims = [...Map.groupBy(kills.toReversed(), nameOf)].map(
-          ([name, all]) => `${name}, ${counted(all.length, 'time')}`,
+        const victims = [...Map.groupBy(kills.toReversed(), nameOf)].map(([name, all]) =>
+          all.length === 1 ? name : `${name}, ${all.length} times`,
         );
 
         return { ...KILLERS[kind], node: node.name, subject: kind, evidence: victims, since: kills[0]?.at };

@@ -11,6 +11,7 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: string])[] = [
   [/Unschedulable/, 'Make room on a node, or relax its requests and selectors.'],
   [/ContainerCreating|ConfigError/, 'Restore the volume, Secret or ConfigMap that it is waiting for.'],
 ];
+const HAS_STARTED = /CrashLoop|Error$|OOMKilled/;
 const UNDO = 'If a recent change caused this, undo that change.';
 
 export const workloadDown = defineRule({
@@ -40,6 +41,10 @@ export const workloadDown = defineRule({
         evidence: [first, ...states.slice(1)],
         summary: () => `The ${kind} ${name} has had no ready pod for ${roughDuration(evidence.at - since)}: ${first}`,
         involves: placed.length > 0 ? placed : namesOf(evidence.nodes.filter((node) => !isUp(node))),
+        // A pod that has started is past the faults of images, admission and the pod network.
+        follows: pods.some(({ reason }) => HAS_STARTED.test(reason))
+          ? ['machine', 'disk', 'kubelet', 'workloads']
+          : undefined,
         workloads: confinedTo([name]).workloads,
         remedy: remedyFor(workload),
         since,

@@ -117,6 +117,26 @@ test('a hung mount is measured less and less often, since each try blocks a thre
   expect(calls()).toBeLessThanOrEqual(6);
 });
 
+test('a mount that hangs does not resolve the alert of a full volume, which cannot be measured meanwhile', async () => {
+  const fleet = await oneNode();
+  const volumes = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi';
+  inject(fleet, { kind: 'mount', source: '/dev/sdc', path: `${volumes}/full`, sizeBytes: 1e9, usedBytes: 1e9 });
+  await watching(fleet);
+  await fleet.told('firing home VolumeFilling node-0');
+
+  inject(fleet, {
+    kind: 'mount',
+    source: 'nas:/data',
+    path: `${volumes}/nfs`,
+    sizeBytes: 1,
+    usedBytes: 0,
+    state: 'hung',
+  });
+  await fleet.told('firing home VolumeDead node-0');
+
+  expect(fleet.receiver.told().filter((line) => line.startsWith('resolved'))).toEqual([]);
+});
+
 test('a restart of the watcher does not resolve a lost address, and a Service is tried at most once a minute', async () => {
   const fleet = await oneNode();
   putLoadBalancer(fleet, '10.20.0.200');
