@@ -49,7 +49,7 @@ export const VITAL_CASES: Readonly<Record<string, readonly Change[]>> = {
     pressure('memory', 40, 15),
     pressure('memory', 40, 4),
     pressure('memory', 5, 30),
-    pressure('io', 40, 30),
+    pressure('io', 70, 60),
   ],
   'memory-kills': [vitals({ kernel: kernel([KILL]) }), vitals({ kernel: kernel([KILL], 61 * MINUTE) })],
   'volume-filling': [

@@ -132,16 +132,16 @@ function withDisconnections(
   return Promise.all(checked);
 }
 
-/** Memory counts as soon as some task waits for it. Some task always waits for a busy disk, so I/O counts only while all do. */
+/** Takes the lines `some`. The lines `full` stay low on a busy node, however long its tasks wait. */
 async function readPressure(source: NodeReading): Promise<NonNullable<NodeVitals['pressure']>> {
-  const read = async (resource: string, line: 'some' | 'full'): Promise<Pressure> => {
+  const read = async (resource: string): Promise<Pressure> => {
     const path = `/proc/pressure/${resource}`;
-    const match = new RegExp(String.raw`^${line} .*avg60=(\S+) avg300=(\S+)`, 'm').exec(await readText(source, path));
+    const match = /^some .*avg60=(\S+) avg300=(\S+)/m.exec(await readText(source, path));
     if (match === null) throw new Error(`${path} has a format that Ichor does not know`);
 
     return { lastMinute: Number(match[1]), lastFiveMinutes: Number(match[2]) };
   };
-  const [memory, io] = await Promise.all([read('memory', 'some'), read('io', 'full')]);
+  const [memory, io] = await Promise.all([read('memory'), read('io')]);
 
   return { memory, io };
 }

@@ -102,7 +102,7 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
     exit: 0,
   },
   pressure: {
-    make: on(WORKER, { kind: 'pressure', resource: 'io', percent: 90 }),
+    make: on(WORKER, { kind: 'pressure', resource: 'io', percent: 95 }),
     cause: 'node-under-pressure',
     exit: 0,
     alert: 'NodeUnderPressure',

@@ -7,7 +7,7 @@ import type { Pressure } from '../../vitals/vitals.ts';
 /** The five-minute average reaches half of a new level after three and a half minutes, so a burst stays below it. */
 const SUSTAINED: Readonly<Record<'memory' | 'io', Pressure>> = {
   memory: { lastMinute: 20, lastFiveMinutes: 10 },
-  io: { lastMinute: 50, lastFiveMinutes: 25 },
+  io: { lastMinute: 80, lastFiveMinutes: 40 },
 };
 const BUILD_UP_MS = 60_000;
 
@@ -39,7 +39,7 @@ export const nodeUnderPressure = defineRule({
         ...stalls(pressure?.memory, SUSTAINED.memory, 'tasks waited for memory'),
         ...(isTrue(conditions, 'MemoryPressure') ? ['the Node has MemoryPressure'] : []),
       ];
-      const io = stalls(pressure?.io, SUSTAINED.io, 'all tasks waited for I/O');
+      const io = stalls(pressure?.io, SUSTAINED.io, 'tasks waited for I/O');
       const found = [
         { subject: 'memory', message: 'The node is short of memory', evidence: memory, remedy: MEMORY_REMEDY },
         // A node that thrashes reads its programs from disk again and again.
