@@ -86,7 +86,11 @@ function showsPastReadiness(workload: WorkloadObject, pods: readonly Pod[]): boo
     const hasRolledOut = conditionOf(workload, 'Progressing')?.reason === 'NewReplicaSetAvailable';
     const available = conditionOf(workload, 'Available');
 
-    return hasRolledOut || (available !== undefined && available.lastTransitionTime - createdAt > SETTLED_MS);
+    // A Deployment that may take all its pods down for an update stays Available, so only its revision shows a past.
+    const isUpdate = Number(workload.metadata.annotations['deployment.kubernetes.io/revision']) > 1;
+    if (hasRolledOut || (isUpdate && available?.status === 'True')) return true;
+
+    return available !== undefined && available.lastTransitionTime - createdAt > SETTLED_MS;
   }
 
   // A StatefulSet has no conditions. Its pod has changed since it was initialized, or has replaced an earlier one.

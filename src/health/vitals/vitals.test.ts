@@ -145,13 +145,18 @@ test.each([
   expect(troubledLoadBalancers(known, times.at(-1) ?? 0)[0]?.former.join()).toBe(former);
 });
 
-function deployment({ replicas = 1, ready = 0, ageMinutes = 600, conditions = [] as object[] }) {
+function deployment({ replicas = 1, ready = 0, ageMinutes = 600, conditions = [] as object[], revision = '1' }) {
   const labels = { app: 'web' };
 
   return DEPLOYMENTS.parse({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { namespace: 'default', name: 'web', creationTimestamp: ago(ageMinutes) },
+    metadata: {
+      namespace: 'default',
+      name: 'web',
+      annotations: { 'deployment.kubernetes.io/revision': revision },
+      creationTimestamp: ago(ageMinutes),
+    },
     spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels } } },
     status: { readyReplicas: ready, conditions },
   });
@@ -181,6 +186,11 @@ test.each([
   ['is scaled to zero', [UP, ...Array.from({ length: 5 }, () => ({ replicas: 0 }))], false],
   ['has just been scaled up again', [UP, ...Array.from({ length: 5 }, () => ({ replicas: 0 })), {}], false],
   ['never had a ready pod', Array.from({ length: 6 }, () => ({ conditions: unavailableFor(600) })), false],
+  [
+    'lost its only pod to an update before the first look',
+    [{ revision: '2', conditions: [{ type: 'Available', status: 'True' }] }],
+    true,
+  ],
   ['was down before the first look', [{ conditions: unavailableFor(30) }], true],
 ])(
   'a Deployment that %s counts as down only after three minutes without a pod that it had',
