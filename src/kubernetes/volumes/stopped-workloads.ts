@@ -60,7 +60,7 @@ export async function readClaimUses(
   for (const pod of await listClaimUsers(server, claims, options)) {
     if (pod.endsBy !== undefined || isPlacementPod(pod)) continue;
 
-    const title = titleOf(pod);
+    const title = workloadTitle(pod);
     const address = addressOf(title);
     const obstacle = isJob({ title }) ? undefined : obstacleOf(title, address && (await server.get(address, options)));
     uses.push({ title, claims: pod.claims.map((name) => `${pod.namespace}/${name}`), obstacle });
@@ -79,7 +79,8 @@ export function stoppableTitles(uses: readonly ClaimUse[]): readonly string[] {
   return [...new Set(uses.map(({ title }) => title).filter(stoppableKind))].toSorted();
 }
 
-function titleOf(pod: PlacedPod): string {
+/** `Deployment default/notes`, or the pod itself if it has no controller. */
+export function workloadTitle(pod: PlacedPod): string {
   const { kind = 'Pod', name = pod.name } = pod.controller ?? {};
 
   return `${kind} ${pod.namespace}/${name}`;
@@ -183,7 +184,7 @@ export async function listLiveReplicas(
 
   return (await Promise.all(lists))
     .flat()
-    .map((pod) => ({ title: titleOf(pod), pod }))
+    .map((pod) => ({ title: workloadTitle(pod), pod }))
     .filter(({ title, pod }) => titles.includes(title) && pod.isReady && pod.endsBy === undefined);
 }
 
@@ -219,7 +220,7 @@ export async function listLingeringPods(
     .filter(({ object }) => parseWorkload(object).spec.replicas === 0)
     .map(async ({ title, address: { namespace = '' } }) =>
       (await listPlacedPods(server, options, { namespace }))
-        .filter((pod) => titleOf(pod) === title && hosts.includes(pod.node ?? ''))
+        .filter((pod) => workloadTitle(pod) === title && hosts.includes(pod.node ?? ''))
         .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed'),
     );
 

@@ -8,6 +8,7 @@ import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
+import { readStoppedWork, workloadTitle } from '../../../kubernetes/volumes/stopped-workloads.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -44,7 +45,14 @@ interface MountUse {
   readonly isCovered: boolean;
   readonly owners: Texts;
   /** Undefined if they are unknown. */
-  readonly users: readonly { readonly name: string; readonly isEnding: boolean }[] | undefined;
+  readonly users: readonly MountUser[] | undefined;
+}
+
+interface MountUser {
+  readonly name: string;
+  readonly isEnding: boolean;
+  /** The title of a pod's workload. */
+  readonly workload?: string;
 }
 
 /** Undefined if Kubernetes does not answer. */
@@ -79,6 +87,56 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
   return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
 }
 
+/** Lifts the refusal for pods that the plan itself stops before the step. Call it once the plan has its steps for a restore. */
+export async function withoutStoppedUsers(plan: Plan, access: Access): Promise<Plan> {
+  const before = refusalUnderPods(plan.steps);
+  if (before === undefined || !plan.steps.some((step) => traitsOf(step).holdsWorkloads)) return plan;
+
+  const read = loadReader(access);
+  const review = async (step: Step): Promise<Step> => {
+    const { inUse: planned, ...args } = step.args;
+    const uses = planned === undefined ? undefined : await unlessUnread(readMountUse(step, access, read), access);
+    if (uses === undefined || (await read()) === undefined) return step;
+
+    const { inUse } = mountArguments(step, withEndingWorkloads(uses, workloadsStoppedBefore(step, plan.steps)));
+    return { ...step, args: { ...args, ...(inUse !== undefined && { inUse }) } };
+  };
+  const steps = await Promise.all(plan.steps.map(review));
+
+  const after = refusalUnderPods(steps);
+  const findings = [
+    ...plan.findings.filter(({ subject }) => subject !== before.message),
+    ...(after === undefined ? [] : [wouldBeRefused(after)]),
+  ];
+
+  return { ...plan, steps, findings };
+}
+
+function workloadsStoppedBefore(step: Step, steps: readonly Step[]): Texts {
+  const awaited = new Set(step.waitsFor);
+  for (const id of awaited)
+    for (const earlier of steps.find((one) => one.id === id)?.waitsFor ?? []) awaited.add(earlier);
+
+  return steps
+    .filter((one) => awaited.has(one.id) && traitsOf(one).holdsWorkloads)
+    .flatMap(({ args: { workloads } }) => (typeof workloads === 'object' ? workloads : []));
+}
+
+function withEndingWorkloads(uses: readonly MountUse[], workloads: Texts): readonly MountUse[] {
+  return uses.map((use) => ({
+    ...use,
+    users: use.users?.map((user) => (workloads.includes(user.workload ?? '') ? { ...user, isEnding: true } : user)),
+  }));
+}
+
+/** A workload that a run has just scaled down still has pods that its controller has not yet deleted. */
+async function readStoppedWorkloads({ kubernetes, signal }: Access): Promise<Texts> {
+  const server = kubernetes?.()?.objects;
+  const stopped = server && (await readStoppedWork(server, { signal }));
+
+  return Object.keys(stopped?.workloads ?? {});
+}
+
 /**
  * Returns the refusal of steps that change a mount while pods use it. The plan keeps such steps, so that it can be reviewed while the
  * application still runs.
@@ -90,7 +148,9 @@ export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined
 
 /** Call right before the change. Throws under a pod, or over files that the plan did not show. Asks for a retry while pods terminate or are unknown. */
 export async function guardMounts(step: Step<MountArguments>, access: Access): Promise<ActionOutcome | undefined> {
-  const uses = await readMountUse(step, access, loadReader(access));
+  const found = await readMountUse(step, access, loadReader(access));
+  const hasUsers = mountArguments(step, found).inUse !== undefined;
+  const uses = hasUsers ? withEndingWorkloads(found, await readStoppedWorkloads(access)) : found;
   const { inUse, covers = [] } = mountArguments(step, uses);
   if (inUse !== undefined) throw inUseError(inUse);
 
@@ -210,7 +270,7 @@ function findUsers(load: ClusterLoad, node: string, place: Place): Pick<MountUse
       // A Pending pod may be running its init containers.
       ...pods
         .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed')
-        .map((pod) => ({ name: podName(pod), isEnding: pod.endsBy !== undefined })),
+        .map((pod) => ({ name: podName(pod), isEnding: pod.endsBy !== undefined, workload: workloadTitle(pod) })),
       ...replicated.filter(({ isRunning }) => isRunning),
     ],
   };

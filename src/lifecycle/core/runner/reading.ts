@@ -38,7 +38,7 @@ import { readOverwrittenClaims, withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { withConsequences } from '../plan/consequences.ts';
 import { emptiedIfRefused, withViolations, wouldBeRefused } from '../plan/refusal.ts';
-import { withMountUse } from './mount-guard.ts';
+import { withMountUse, withoutStoppedUsers } from './mount-guard.ts';
 import { withBackupObstacle, withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
@@ -122,6 +122,7 @@ async function withSafeguards(draft: Plan, review: Review, probes: RunDeps['tool
   let plan = withPrecautions(draft, input, probes, converges);
   if (!isForDrift) plan = await withClaimBackups(await withBackupObstacle(deps.tools, plan), input, deps.tools, signal);
   if (!isForDrift) plan = (await operation.protectData?.(deps, plan, signal, input)) ?? plan;
+  plan = await withoutStoppedUsers(plan, { ...deps.tools, observation: input.observation, signal });
   plan = withConsents(plan, input, deps.consents);
 
   return mayRefuse ? withoutRefusedWork(plan, input) : plan;

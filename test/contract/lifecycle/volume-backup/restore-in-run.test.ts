@@ -107,16 +107,41 @@ test('two volumes that trade space are saved, recreated and restored by one appl
   const world = await operatorWorld(withSizes(55, 40), {
     inside: await withNotes({ text: withSizes(30, 69), options: { machine } }),
   });
-  expect(await runConsenting(world, operations.apply(), signal)).toMatchObject({ exit: 4, outcomes: [] });
-
-  await world.withKubernetes(({ objects }) => objects.merge(DEPLOYMENT, { spec: { replicas: 0 } }));
-  await world.clock.advance(120_000);
+  expect(JSON.stringify(await preview(world, operations.apply()))).not.toContain('is in use by');
 
   const result = await runConsenting(world, operations.apply(), signal);
 
   expect(result.exit, result.message).toBe(0);
   expect(result.outcomes.map(({ step }) => step.kind)).toContain('drop-volumes');
-  expect(noteOf(world)).toBe('latest');
+  expect([noteOf(world), await replicas(world)]).toEqual(['latest', 2]);
+});
+
+function withDataVolume(sizeGib: number): string {
+  const volumes = `volumes: { local-path-provisioner: { size: ${sizeGib}GiB, disk: { serial: DATA } } },`;
+  return fileWithBackups('', FILE.replace('w-1: {', `w-1: { ${volumes}`));
+}
+
+test('a volume shrinks under an application that the plan stops', async () => {
+  const world = await operatorWorld(withDataVolume(20), { inside: await withNotes({ text: withDataVolume(40) }) });
+
+  const result = await runConsenting(world, operations.apply(), signal);
+
+  expect(result.exit, result.message).toBe(0);
+  expect([noteOf(world), await replicas(world)]).toEqual(['latest', 2]);
+});
+
+test('a volume does not shrink under an application that the plan leaves running', async () => {
+  const world = await operatorWorld(withDataVolume(20), { inside: await withNotes({ text: withDataVolume(40) }) });
+  const owner = { apiVersion: 'example.com/v1', kind: 'Notebook', name: 'notes', uid: '1', controller: true };
+  await world.withKubernetes(({ objects }) => objects.merge(DEPLOYMENT, { metadata: { ownerReferences: [owner] } }));
+
+  const result = await runConsenting(world, operations.apply(), signal);
+
+  expect(result).toMatchObject({
+    exit: 4,
+    outcomes: [],
+    message: expect.stringContaining('is in use by default/notes'),
+  });
 });
 
 test('an apply that installs a blank machine restores the PVCs of its node', async () => {
