@@ -8,6 +8,7 @@ import type { WriteContext } from '../talos/values/write.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import { plainObjectOf } from '../talos/values/plain.ts';
 import { scalarsAsWritten } from '../base/yaml-text.ts';
+import { withAliasesWrittenOut } from './written-out-aliases.ts';
 
 const SCHEDULING = ['allowSchedulingOnControlPlanes', 'allowSchedulingOnMasters'];
 const TAINT = 'node-role.kubernetes.io/control-plane';
@@ -20,7 +21,7 @@ export function adaptLegacyFields(
 ): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
 
-  const documents = [...parseAllDocuments(text, { customTags: scalarsAsWritten })];
+  const documents = [...parseAllDocuments(withAliasesWrittenOut(text), { customTags: scalarsAsWritten })];
   const legacy = documents.find(
     (document) => document.errors.length === 0 && isMap(document.contents) && !document.has('kind'),
   );

@@ -12,6 +12,7 @@ import { excludesField } from '../talos/validate/rules/conflicts.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { deletedKinds, deletesAnything } from '../spec/deleted-documents.ts';
+import { withAliasesWrittenOut } from './written-out-aliases.ts';
 import { adaptLegacyFields } from './fitted-patch.ts';
 import { isShadowed, mayBeShadowed, withFieldsJoined } from './split-fields.ts';
 import { patchedValues, patchesKey } from '../spec/patched.ts';
@@ -209,7 +210,11 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
       text: newer,
       changes,
       notices,
-    } = migrateConfig(text, { from: OLDEST_CONFIG_FORMAT, to: talos, except: [...except, STABLE_HOSTNAME] });
+    } = migrateConfig(withAliasesWrittenOut(text), {
+      from: OLDEST_CONFIG_FORMAT,
+      to: talos,
+      except: [...except, STABLE_HOSTNAME],
+    });
     return {
       text: newer,
       fields: changes.map(({ path, documents }) => ({

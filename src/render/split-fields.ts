@@ -3,7 +3,7 @@ import { isMap, isNode, isScalar, isSeq, parseAllDocuments, YAMLMap, type Docume
 import { scalarsAsWritten } from '../base/yaml-text.ts';
 import type { Patch } from '../spec/model.ts';
 import { patchedValues, type PatchedValue } from '../spec/patched.ts';
-import { usesAnchors } from '../talos/migrate/migrate.ts';
+import { withAliasesWrittenOut } from './written-out-aliases.ts';
 import { manifestName } from '../talos/migrate/rules-cluster.ts';
 
 /** Keys of one map that convert rightly only together: `kubePrism: { enabled: true }` alone would reset the port of an earlier patch. */
@@ -97,20 +97,21 @@ function deletesFrom(patch: Patch, { parent, keys: own }: CompoundField): boolea
   );
 }
 
-/** Empty if a patch has the field by an alias or a JSON patch, which the conversion reports. */
+/** Empty if a patch has the field by a JSON patch, which the conversion reports. */
 function joinInLast(holders: readonly Patch[], { parent, keys }: CompoundField): readonly Patch[] {
   const joined = new YAMLMap();
   const patches: Patch[] = [];
 
   for (const [index, { text, origin }] of holders.entries()) {
-    const documents: readonly Document[] = parseAllDocuments(text, { customTags: scalarsAsWritten });
+    const documents: readonly Document[] = parseAllDocuments(withAliasesWrittenOut(text), {
+      customTags: scalarsAsWritten,
+    });
     const legacy = documents.find((one) => isMap(one.contents) && !one.has('kind'));
     const map = legacy?.getIn(parent);
     if (legacy === undefined || !isMap(map) || documents.some(({ errors }) => errors.length > 0)) return [];
 
     const own = new YAMLMap();
     own.items = map.items.filter(({ key }) => isScalar(key) && keys.test(String(key.value)));
-    if (usesAnchors(own)) return [];
 
     mergeInto(joined, own);
     map.items = map.items.filter((pair) => !own.items.includes(pair));

@@ -1,6 +1,7 @@
 /** Builds the model of one node, expanding short forms such as `disk: nvme`, `address: 10.0.4.101` and `taints: {x: NoSchedule}`. */
 import { withoutUndefined } from '../base/record.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
+import { asStandardYaml } from '../talos/yaml/standard-text.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import { splitPins } from '../catalog/extensions/pins.ts';
 import { findBoard } from '../catalog/hardware/boards.ts';
@@ -380,7 +381,8 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     }
 
     if (!item.value.startsWith('@')) {
-      if (!isEmptyYaml(item.value)) patches.push({ text: item.value, origin: item.origin, written: item.written });
+      const text = item.written === undefined ? asStandardYaml(item.value) : item.value;
+      if (!isEmptyYaml(text)) patches.push({ text, origin: item.origin, written: item.written });
       continue;
     }
 
@@ -401,7 +403,11 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
         message: `patch file ${path} is empty, or has only comments: it changes nothing`,
         hint: 'Add the patch to that file, or remove the file from `patches`.',
       });
-    else patches.push({ text, origin: { layer: item.origin.layer, where: { file: path, line: 1, column: 1 } } });
+    else
+      patches.push({
+        text: asStandardYaml(text),
+        origin: { layer: item.origin.layer, where: { file: path, line: 1, column: 1 } },
+      });
   }
 
   return patches;

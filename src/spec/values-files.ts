@@ -73,7 +73,8 @@ function documentsOf(
     return none({ ...byRule('file-not-found'), message, hint });
   }
 
-  const documents = readYamlDocuments(withGoAliasKeys(text), KUBERNETES_YAML);
+  // Helm takes the last value of a repeated key.
+  const documents = readYamlDocuments(withGoAliasKeys(text), { ...KUBERNETES_YAML, uniqueKeys: false });
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined) {
     const { line, column, message, hint } = describeYamlError(text, error);
