@@ -165,6 +165,11 @@ export const NODE_RULES = {
     "A VM's Proxmox host differs from the one in the cluster file.",
     'Migrate the VM, or correct `proxmox.node`.',
   ],
+  'encrypted-volume-untrimmed': [
+    'notice',
+    "Talos' weekly trim leaves out an encrypted volume of a VM, so a thin pool never gets its free space back.",
+    'Set `allowDiscards: true` in its `encryption`.',
+  ],
   'vm-one-host': [
     'warning',
     'One Proxmox host runs so many control planes that etcd loses quorum if the host fails.',

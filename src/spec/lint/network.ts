@@ -3,7 +3,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { textsAt } from '../../talos/effective/accessors.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
+import { describeLink, ipOf, isLoopback, type EffectiveLink } from '../../talos/effective/links.ts';
 import { cniRelease, cniWants, isInGit } from '../bootstrap/roles.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
@@ -22,6 +22,7 @@ import { capitalised } from '../../base/capitalised.ts';
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
   { name: 'a link with a VIP or MTU has an address or DHCP', check: (cluster) => onEachNode(cluster, checkBareLinks) },
+  { name: 'a node with unmanaged links keeps an address', check: (cluster) => onEachNode(cluster, checkDefaultDhcp) },
   { name: 'patches do not override `address` and `gateway`', check: (cluster) => onEachNode(cluster, checkOverridden) },
   { name: 'VIPs are on control planes', check: (cluster) => onEachNode(cluster, checkWorkerVips) },
   { name: 'links are not chosen by kernel names', check: (cluster) => onEachNode(cluster, checkLinkNames) },
@@ -106,6 +107,32 @@ function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, config: Effe
 
       return findingAtLink(cluster, node, link, problem);
     });
+}
+
+/** Ichor keeps DHCP for the links that it manages. For unmanaged ones, a single link document in a patch ends it on all links. */
+function checkDefaultDhcp(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+  const { links, defaultDhcp } = config;
+  const [first] = links;
+  if (defaultDhcp || first === undefined || node.hasUnmanagedLinks !== true || node.platform !== 'metal') return [];
+
+  const hasOwnAddress = links.some(({ addresses }) => addresses.some((address) => ipOf(address) === wantedIp(node)));
+  const hasAddress = hasOwnAddress || links.filter(reachesNetwork).some(getsAddress) || hasBootAddress(cluster, node);
+  if (hasAddress || links.some((link) => link.dhcp || isBare(link, config))) return [];
+
+  return [
+    findingAtLink(cluster, node, first, {
+      severity: 'warning',
+      rule: 'link-without-address',
+      message: `a link document turns off default DHCP on all links of \`${node.name}\`, so the node has no address unless META or a kernel argument gives it one`,
+      hint: 'Add a DHCPv4Config for its network card, or write `address: { reserved: IP }`, with which Ichor keeps DHCP on.',
+    }),
+  ];
+}
+
+/** True for a card, and for a bond, bridge or VLAN on cards. */
+function reachesNetwork(link: EffectiveLink): boolean {
+  if (!link.isVirtual) return !isLoopback(link);
+  return (link.parent ?? link.bond ?? link.portNames ?? link.portMacs) !== undefined;
 }
 
 function getsAddress({ dhcp, addresses }: EffectiveLink): boolean {

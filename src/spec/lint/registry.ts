@@ -23,6 +23,7 @@ import { inlineManifestRule } from './inline-manifests.ts';
 import { installConfigRules, installRules } from './install.ts';
 import { installerRules } from './installer.ts';
 import { familyRules } from './families.ts';
+import { encryptedTrimRule } from './encrypted-trim.ts';
 import { firewallRules } from './firewall.ts';
 import { gatewayRules } from './gateway.ts';
 import { gitOpsRules } from './gitops.ts';
@@ -123,6 +124,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   secondAddressRule,
   ...gatewayRules,
   ...firewallRules,
+  encryptedTrimRule,
   ...controlPlaneRules,
   ...releaseRules,
   ...diskKeyRules,

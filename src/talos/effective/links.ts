@@ -36,6 +36,10 @@ export function describeLink(selector: LinkEntry['selector'], noun = 'link'): st
   return `the link with \`${terms.join(', ')}\``;
 }
 
+export function isLoopback({ selector }: Pick<LinkEntry, 'selector'>): boolean {
+  return selector.kind === 'name' && selector.name === 'lo';
+}
+
 export function ipOf(cidr: string): string {
   return cidr.split('/')[0] ?? cidr;
 }
@@ -89,6 +93,8 @@ export function isSameLink(link: EffectiveLink, entry: LinkEntry): boolean {
 
   const own = link.addresses.map(canonicalIp);
   if (entry.addresses.some((address) => own.includes(canonicalIp(address)))) return true;
+
+  if (isLoopback(link) || isLoopback(entry)) return false;
 
   const matchesAnyPhysical = left.kind === 'physical' || right.kind === 'physical';
   // Two entries with addresses of their own are two links.
