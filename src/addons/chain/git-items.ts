@@ -44,7 +44,7 @@ export class GitItems {
     }
 
     const { checkout } = repositoryToRead(cluster) ?? {};
-    const chart = findNamedChart(inGit, charts, role === 'crds');
+    const chart = findNamedChart({ ...inGit, helmfile: recipe.item?.helmfile }, charts, role === 'crds');
 
     return {
       ...recipe,

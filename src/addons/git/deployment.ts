@@ -1,5 +1,6 @@
 /** Follows Flux' Kustomizations and Argo CD's Applications from a cluster's folder, and gives the objects as the tool would apply them. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
+import { folderInArtifact } from './artifacts.ts';
 import { substituted, type Variables } from './flux-variables.ts';
 import {
   isOfGroup,
@@ -113,7 +114,9 @@ function pathsOf(document: GitDocument, kustomize: Kustomize): readonly (SourceU
   // A missing path means the root only in a Kustomization that could be read.
   const mayBeRoot = isFlux && !document.unreadable;
   return (isFlux ? [spec] : [spec['source'], ...listField(spec, 'sources')].filter(isRecord)).flatMap((source) => {
-    const folder = resolveInRepository('', textField(source, 'path') ?? '');
+    const written = resolveInRepository('', textField(source, 'path') ?? '');
+    const folder =
+      written === undefined ? undefined : (folderInArtifact(kustomize.files, document, written) ?? written);
     if (folder === undefined || !kustomize.isFolder(folder) || (folder === '' && !mayBeRoot)) return [];
 
     return isFlux

@@ -131,6 +131,9 @@ function referencedValues(source: GitDocument, reference: Fields, files: GitFile
   const undecoded = files.unreadable?.get(file ?? '')?.problem;
   if (undecoded !== undefined || source.unreadable !== undefined)
     return { values: {}, unreadable: undecoded === undefined ? [] : [undecoded] };
+
+  const doubt = source.unknownKeys?.[key];
+  if (doubt !== undefined) return { values: {}, unknown: [doubt] };
   if (text === undefined || text === null) return text;
   if (path !== undefined) return valueAt(path, text, reference['literal'] === true);
 

@@ -77,6 +77,8 @@ export interface GitDocument {
   readonly formerly?: readonly ObjectName[];
   /** Of a generated ConfigMap or Secret: the file behind each key. */
   readonly dataFiles?: Readonly<Record<string, string>>;
+  /** Of a ConfigMap or Secret: the keys whose values Ichor could not work out, each with the reason. */
+  readonly unknownKeys?: Readonly<Record<string, string>>;
   /** The outermost overlay or Kustomization that deploys it, which tells clusters with a shared base apart. */
   readonly through?: string;
   /** Ichor has found no way to it from the cluster's folder. */

@@ -4,6 +4,7 @@ import { fieldsOf, isRecord, listField, textField, type Fields } from '../../bas
 import { nameOf, withDoubts, type Doubts, type GitDocument } from './held-chart.ts';
 import { namedBy, selector } from './kustomize-targets.ts';
 import { withNulls } from './parse.ts';
+import { dataOf } from './references.ts';
 import { looksLikeOtherType, spelled, spellingOf, type Spelling } from './spelling.ts';
 
 export interface Patch extends Doubts {
@@ -152,8 +153,9 @@ export function withReplacement(objects: Objects, replacement: Fields, owner: st
   const { fieldPath = 'metadata.name', options, ...from } = fieldsOf(replacement['source']);
   const [source, second] = objects.filter(selector(from));
   const value = replacement['sourceValue'] ?? valueAt(source?.fields, String(fieldPath).split('.'));
-  const isWord = typeof value === 'string' && /^(?!(?:true|false|null)$)[a-z][\w./:-]*$/i.test(value);
-  const doubt = { unknown: [`the result of a replacement in ${owner}`] };
+  const isStale = source?.unknownKeys?.[String(fieldPath).replace(DATA_PREFIX, '')] !== undefined;
+  const isWord = !isStale && typeof value === 'string' && /^(?!(?:true|false|null)$)[a-z][\w./:-]*$/i.test(value);
+  const doubt = `the result of a replacement in ${owner}`;
   let result = objects;
 
   for (const target of listField(replacement, 'targets').map(fieldsOf)) {
@@ -168,7 +170,7 @@ export function withReplacement(objects: Objects, replacement: Fields, owner: st
       const canSet = isPlain && !/[[*]/.test(path) && typeof (valueAt(object.fields, keys) ?? '') === 'string';
       const fields = canSet ? edited(object.fields, keys, create === true ? 'create' : 'replace', value) : undefined;
       if (isRecord(fields)) return withDoubts(withFields(object, fields), source);
-      return /^metadata\.(?:labels|annotations)\b/.test(path) ? object : withDoubts(object, doubt);
+      return /^metadata\.(?:labels|annotations)\b/.test(path) ? object : withUnknownPath(object, path, doubt);
     };
     result = result.map((object) =>
       isSelected(object) && !rejections.some((rejects) => rejects(object))
@@ -178,4 +180,18 @@ export function withReplacement(objects: Objects, replacement: Fields, owner: st
   }
 
   return result;
+}
+
+const DATA_PREFIX = /^(?:data|stringData)\./;
+
+/** In a ConfigMap or Secret, only the readers of the written key are in doubt. A path may lead on into the YAML that a key holds. */
+function withUnknownPath(object: GitDocument, path: string, doubt: string): GitDocument {
+  const isData = ['ConfigMap', 'Secret'].includes(String(object.fields['kind'])) && DATA_PREFIX.test(path);
+  if (!isData || path.includes('*')) return withDoubts(object, { unknown: [doubt] });
+
+  const written = path.replace(DATA_PREFIX, '').replaceAll(/[[\]\\]/g, '');
+  const holders = [...dataOf(object).keys()].filter((key) => written.startsWith(`${key}.`));
+  const added = Object.fromEntries([written, ...holders].map((key) => [key, doubt]));
+
+  return { ...object, unknownKeys: { ...object.unknownKeys, ...added } };
 }

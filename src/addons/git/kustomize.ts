@@ -52,6 +52,10 @@ export class Kustomize {
     }
   }
 
+  get files(): GitFiles {
+    return this.#files;
+  }
+
   /** By their folders. */
   get kustomizations(): ReadonlyMap<string, GitDocument> {
     return this.#kustomizations;

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { load, SOUND } from '../../../test/support/cluster-file.ts';
 import type { GitReference } from '../recipe.ts';
 import { findNamedChart } from './named-chart.ts';
 import { readRepositoryCharts } from './repository-charts.ts';
@@ -20,7 +21,7 @@ function application(source: string, url = 'https://a'): Record<string, string> 
   };
 }
 
-function find(files: Record<string, string>, keys: Partial<GitReference> = {}) {
+function find(files: Record<string, string>, keys: Partial<GitReference> & { helmfile?: string } = {}) {
   return findNamedChart({ name: 'dns', ...keys }, readRepositoryCharts(new Map(Object.entries(files)), [SECRET]));
 }
 
@@ -99,4 +100,83 @@ test.each([
   const files = { ...release('one', 'tag: 1.0.0'), 'set.yaml': `kind: ResourceSet # after dns\nspec: { ${spec} }` };
 
   expect(() => find(files, { namespace: 'two' })).toThrow('Git has dns in the namespace one, not in two');
+});
+
+test.each([
+  ['a name', fromSecret('other'), {}, 'write the item as `{ name: dns, values: {} }`'],
+  [
+    'a helmfile',
+    fromSecret('other'),
+    { helmfile: 'helmfile.yaml', namespace: 'one' },
+    'add the item `{ name: dns, namespace: one, values: {} }` after the item of helmfile.yaml',
+  ],
+  ['a name in two namespaces', TWO, {}, '`{ name: dns, namespace: NAMESPACE }`, or set `path`'],
+])('the hint fits an item that is %s', (_, files, keys, hint) => {
+  expect(() => find(files, keys)).toThrow(expect.objectContaining({ hint: expect.stringContaining(hint) }));
+});
+
+function sync(source: string, path: string, more = ''): string {
+  return `{ apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: { name: apps, namespace: one }, spec: { sourceRef: { ${source} }, path: ${path}, ${more} } }`;
+}
+
+function findIn(path: string, files: Record<string, string>) {
+  return findNamedChart({ name: 'dns' }, readRepositoryCharts(new Map(Object.entries(files)), [], { path }));
+}
+
+function withReplacedKey(use: string) {
+  return findIn('cluster', {
+    ...release('one', 'tag: 1.0.0', use),
+    'cluster/kustomization.yaml': `resources: [apps.yaml, settings.yaml]
+replacements:
+  - source: { kind: ConfigMap, name: settings, fieldPath: data.ZONE, options: { delimiter: ".", index: 0 } }
+    targets: [{ select: { kind: ConfigMap }, fieldPaths: [data.SITE, data.values\\.yaml.site] }]`,
+    'cluster/settings.yaml':
+      '{ apiVersion: v1, kind: ConfigMap, metadata: { name: settings, namespace: one }, data: { ZONE: home.lan, SITE: old, values.yaml: "site: old" } }',
+    'cluster/apps.yaml': sync(
+      'kind: GitRepository, name: flux-system',
+      './one',
+      'postBuild: { substituteFrom: [{ kind: ConfigMap, name: settings }] }',
+    ),
+  });
+}
+
+test('a replacement that Ichor cannot apply matters only for the keys that it writes', () => {
+  expect(withReplacedKey('values: { zone: "${ZONE}" }').source.values).toEqual({ zone: 'home.lan' });
+  expect(() => withReplacedKey('values: { site: "${SITE:=none}" }')).toThrow('needs the variable SITE');
+  expect(() => withReplacedKey('valuesFrom: [{ kind: ConfigMap, name: settings, optional: true }]')).toThrow(
+    'needs the result of a replacement',
+  );
+});
+
+function clusterWithArtifact(name: string, overlay: string, copy: string, path: string): Record<string, string> {
+  return {
+    [`clusters/${name}/apps.yaml`]: sync('kind: ExternalArtifact, name: apps', path),
+    [`clusters/${name}/artifacts.yaml`]: `apiVersion: source.extensions.fluxcd.io/v1beta1
+kind: ArtifactGenerator
+metadata: { name: artifacts }
+spec: { artifacts: [{ name: apps, copy: [{ from: "@repo/one/**", to: "@artifact/one/" }, ${copy}] }] }`,
+    [`apps/${overlay}/kustomization.yaml`]: `resources: [../../one/source.yaml, ../../one/release.yaml]
+patches: [{ target: { kind: HelmRelease }, patch: '[{ "op": "add", "path": "/spec/values", "value": { "site": "${name}" } }]' }]`,
+  };
+}
+
+test.each([
+  ['the content of a folder', '-apps', '{ from: "@repo/apps/DIR/**", to: "@artifact/own/" }', './own'],
+  ['a folder', '-apps', '{ from: "@repo/apps/DIR/", to: "@artifact/" }', './DIR'],
+  ["files of a folder with the cluster's name", '', '{ from: "@repo/apps/DIR/*.yaml", to: "@artifact/own/" }', './own'],
+])('each of two clusters gets its own chart through an artifact that copies %s', (_, suffix, copy, path) => {
+  const names = ['live', 'staging'];
+  const clusters = names.map((name) => {
+    const overlay = `${name}${suffix}`;
+    return clusterWithArtifact(name, overlay, copy.replace('DIR', overlay), path.replace('DIR', overlay));
+  });
+  const files = Object.assign(release('one', 'tag: 1.0.0'), ...clusters);
+
+  for (const name of names) expect(findIn(`clusters/${name}`, files).source.values).toEqual({ site: name });
+});
+
+test('a key beside `helmfile` is not suggested as its own correction', async () => {
+  const { findings } = await load(`${SOUND}bootstrap: { releases: [{ helmfile: helmfile.yaml, values: {} }] }\n`);
+
+  expect(findings.find(({ rule }) => rule === 'unknown-key')?.hint).toContain('cannot be combined');
 });

@@ -11,8 +11,13 @@ import {
   type RepositoryCharts,
 } from './repository-charts.ts';
 
+interface WantedChart extends GitReference {
+  /** The helmfile that lists the release. The cluster file then has no item of its own for it. */
+  readonly helmfile?: string;
+}
+
 /** Throws `invalid-input` unless the cluster has exactly one complete definition. */
-export function findNamedChart(wanted: GitReference, repository: RepositoryCharts, onlyCrds = false): GitChart {
+export function findNamedChart(wanted: WantedChart, repository: RepositoryCharts, onlyCrds = false): GitChart {
   const { name, namespace } = wanted;
   const [unreadable] = unreadableFilesOf(wanted, repository);
   const all = chartsNamed(wanted, repository);
@@ -32,19 +37,19 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   if (elsewhere !== undefined)
     fail(
       `Git has ${name} in the namespace ${elsewhere.source.namespace}, not in ${namespace} (${elsewhere.place})`,
-      'Correct the namespace of the item, or that of the release.',
+      `Correct the namespace ${wanted.helmfile === undefined ? 'of the item' : `in ${wanted.helmfile}`}, or that of the release in Git.`,
     );
 
   if (found === undefined)
     fail(
       `Git has no HelmRelease or Application ${[namespace, name].filter(Boolean).join('/')} with a chart`,
-      'Correct the name, remove the item from its list, or give it a `chart`.',
+      `Correct the name, or remove it from ${wanted.helmfile ?? 'its list'}. To name the chart yourself, ${itemAdvice(wanted, 'chart: CHART')}.`,
     );
 
   if (second !== undefined)
     fail(
       `Git has several charts for ${name}: ${all.map((one) => `${lastPathSegment(one.source.chart)} in ${placeAmong(one, all)}`).join(', ')}`,
-      'Give the item a `namespace` or a `chart`, or set `path` under `gitops`.',
+      choiceHint(wanted, all, repository),
     );
 
   const chart = { ...found, source: { ...found.source, values: merge(found.source.values, wanted.values ?? {}) } };
@@ -58,11 +63,27 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
     fail(
       `${chart.place} needs ${lacking.join(', ')}, which Ichor cannot get from Git`,
       variables.length > 0
-        ? "Check the name in the Kustomization's `postBuild`, and in the release or its patches. If a Secret sets it, list that file under `bootstrap.secrets`. The item's own `values` can override a value."
-        : 'Give the item `values` that stand in until the first sync; `values: {}` installs it without a missing source of values. If a Secret has them, list its file under `bootstrap.secrets`.',
+        ? `Check the name in the Kustomization's \`postBuild\`, and in the release or its patches. If a Secret sets it, list that file under \`bootstrap.secrets\`. To override the value, ${itemAdvice(wanted, 'values: { KEY: VALUE }')}.`
+        : `If a Secret has the values, list its file under \`bootstrap.secrets\`. To install the chart without them until the first sync, ${itemAdvice(wanted, 'values: {}')}.`,
     );
 
   return chart;
+}
+
+/** Says how to give the item another key. An item of the cluster file replaces its namesake in a helmfile. */
+function itemAdvice({ name, namespace, helmfile }: WantedChart, key: string): string {
+  const keepsNamespace = namespace !== undefined && !key.startsWith('namespace:');
+  const item = `\`{ name: ${name}, ${keepsNamespace ? `namespace: ${namespace}, ` : ''}${key} }\``;
+
+  return helmfile === undefined ? `write the item as ${item}` : `add the item ${item} after the item of ${helmfile}`;
+}
+
+/** Offers only the keys that can tell these charts apart. */
+function choiceHint(wanted: WantedChart, charts: readonly GitChart[], { hasRoot }: RepositoryCharts): string {
+  const differInNamespace = new Set(charts.map(({ source }) => source.namespace)).size > 1;
+  const advice = itemAdvice(wanted, differInNamespace ? 'namespace: NAMESPACE' : 'chart: CHART');
+
+  return `To choose one, ${advice}${hasRoot ? '' : ", or set `path` under `gitops` to this cluster's directory"}.`;
 }
 
 /** The unreadable files that keep Ichor from knowing this item's chart. */

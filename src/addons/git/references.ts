@@ -62,7 +62,7 @@ function best(documents: readonly GitDocument[], score: (one: GitDocument) => nu
   return documents.filter((_, index) => scores[index] === highest);
 }
 
-function sharedFolders(one: string, other: string): number {
+export function sharedFolders(one: string, other: string): number {
   const parts = other.split('/');
   return [...one.split('/'), ''].findIndex((part, index) => part !== parts[index]);
 }
@@ -72,13 +72,15 @@ function contentOf(document: GitDocument): string {
   return JSON.stringify([url, ref, [...dataOf(document)]]);
 }
 
-/** The keys of a ConfigMap or a Secret. A value is null if it is encrypted, or in a file that Ichor has not read. */
-export function dataOf({ fields }: GitDocument): ReadonlyMap<string, string | null> {
+/** The keys of a ConfigMap or a Secret. A value is null if it is encrypted, in a file that Ichor has not read, or changed in an unknown way. */
+export function dataOf({ fields, unknownKeys = {} }: GitDocument): ReadonlyMap<string, string | null> {
   const textsIn = (key: string, isEncoded: boolean) =>
     Object.entries(fieldsOf(fields[key])).map(([name, value]) => {
       const written = String(value ?? '');
       const text = isEncoded ? Buffer.from(written, 'base64').toString() : written;
       return [name, value === null || `${written}${text}`.includes('ENC[AES256_GCM,') ? null : text] as const;
     });
-  return new Map([...textsIn('data', fields['kind'] === 'Secret'), ...textsIn('stringData', false)]);
+  const unknown = Object.keys(unknownKeys).map((name) => [name, null] as const);
+
+  return new Map([...textsIn('data', fields['kind'] === 'Secret'), ...textsIn('stringData', false), ...unknown]);
 }

@@ -22,6 +22,8 @@ export interface RepositoryCharts {
   /** The unreadable files of which Ichor cannot even tell what they define. */
   readonly opaque: readonly UnreadableFile[];
   readonly builds: readonly SyncBuild[];
+  /** False if the cluster's folder is the whole repository. */
+  readonly hasRoot: boolean;
 }
 
 /** The CNI and the chain are looked up in the same files. */
@@ -47,19 +49,34 @@ export function readRepositoryCharts(
   const outlined = new Set(named.flatMap(({ unreadable }) => unreadable ?? []));
   const problems = [...kustomize.problems];
 
+  const charts = [
+    ...argoCharts(documents, files),
+    ...fluxCharts(documents, files),
+    ...kustomizeCharts(kustomizations, files),
+  ];
+
   return {
-    charts: [
-      ...argoCharts(documents, files),
-      ...fluxCharts(documents, files),
-      ...kustomizeCharts(kustomizations, files),
-    ],
+    charts: withoutOtherClusters(charts, lastPathSegment(place.path ?? '')),
     documents,
+    hasRoot: deployment.hasRoot,
     builds: deployment.builds,
     sources: deployment.sources,
     deployed: new Map([...files].filter(([file]) => isDeployed(file))),
     unreadable: problems.filter(({ file }) => deployment.files.has(file)),
     opaque: problems.filter((problem) => !outlined.has(problem) && !isUnrelated(files, problem.file)),
   };
+}
+
+/**
+ * Of releases that Ichor cannot reach from the cluster's folder, one that is deployed through a folder of the cluster's name rules out the
+ * other uses of the same file.
+ */
+function withoutOtherClusters(charts: readonly GitChart[], clusterFolder: string): readonly GitChart[] {
+  const namesCluster = ({ through = '' }: GitChart): boolean =>
+    clusterFolder !== '' && through.split('/').includes(clusterFolder);
+  const ownPlaces = new Set(charts.filter(namesCluster).map(({ place }) => place));
+
+  return charts.filter((chart) => !chart.isForeign || namesCluster(chart) || !ownPlaces.has(chart.place));
 }
 
 /** An object that has no namespace yet gets it in a way that Ichor has not followed. That is most likely the nearest overlay above it. */

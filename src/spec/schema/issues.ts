@@ -80,11 +80,13 @@ function closestBranch(branches: readonly (readonly Issue[])[]): readonly Issue[
 function unknownKey(context: Context, parent: Path, key: string): PlacedFinding {
   const path = [...parent, key];
   const known = keysAt(context.schema, parent);
-  const guess = nearest(key, known);
+  const isOfOtherForm = known.includes(key);
+  const guess = isOfOtherForm ? undefined : nearest(key, known);
   const elsewhere = (parent.at(-1) === 'proxmox' ? explainOnProxmox(key) : undefined) ?? explainForeignTerm(key);
   const own = equivalentKey(key) ?? nestedKeyHint(context, parent, key) ?? topLevelKeyHint(context, parent, key);
-  const hint =
-    elsewhere !== undefined
+  const hint = isOfOtherForm
+    ? `\`${key}\` cannot be combined with the other keys of this entry. Remove it, or give it an entry of its own.`
+    : elsewhere !== undefined
       ? `${elsewhere.text}${extensionHint(context, path)}`
       : own !== undefined
         ? `The equivalent in a cluster file is ${own}.`
