@@ -2,13 +2,13 @@
 import type { Fields } from '../../base/record.ts';
 import { stallsWithIsolation } from '../../catalog/versions.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
-import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
+import { fieldLines, nodeBlock, type NewNode } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
 import { tagOf } from '../../catalog/version.ts';
 import { kubernetesFor, LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
 import { bootExtensions, bootSchematic } from './boot-image.ts';
-import { dataVolumeFields, localPathLines } from './data-volume.ts';
+import { dataVolumeFields, localPathLines, volumeClasses, volumeClassOf } from './data-volume.ts';
 import { schedulesOnControlPlanes, type ClusterProposal, type NodeProposal } from './proposal.ts';
 import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
@@ -29,7 +29,7 @@ export function proposalText(proposal: ClusterProposal): string {
       ? ' # the first control plane; set `network.vip` and use it here, so that the API stays reachable if that node fails'
       : '';
   const isDefectFixed = !stallsWithIsolation(talos) || nodes.some(({ machine }) => machine.platform !== 'container');
-  const shared = classFields(proposal);
+  const classes = classesOf(proposal);
 
   return [
     SCHEMA_LINE,
@@ -47,11 +47,11 @@ export function proposalText(proposal: ClusterProposal): string {
       : []),
     ...bucketLines(proposal.bucket),
     ...localPathLines(proposal),
-    ...(shared === undefined
+    ...(classes.length === 0
       ? []
       : [
           'classes: # what the machines share; a list with `+` adds to the one at the top of the file',
-          ...nodeBlock({ name: SHARED_CLASS, fields: shared }).map((line) => `  ${line}`),
+          ...classes.flatMap(nodeBlock).map((line) => `  ${line}`),
           '',
         ]),
     'nodes:',
@@ -69,23 +69,46 @@ export function proposalText(proposal: ClusterProposal): string {
 
 const SHARED_CLASS = 'common';
 
+interface SharedClass {
+  readonly fields: Fields;
+  readonly members: readonly NodeProposal[];
+  /** The class of their data volume. */
+  readonly base: string | undefined;
+}
+
 /**
  * What the machines share, if there are several. It is a class, not the top of the file: a machine that is added later may have another
- * processor, and a top-level `image` or `hardware` stays free for the user.
+ * processor, and a top-level `image` or `hardware` stays free for the user. A node has one class, so the members are the largest group with the
+ * same class of data volume, or with none.
  */
-function classFields(proposal: ClusterProposal): Fields | undefined {
+function sharedClass(proposal: ClusterProposal): SharedClass | undefined {
   const machines = proposal.nodes.filter(({ machine }) => machine.platform !== 'container');
-  if (machines.length < 2) return undefined;
-  const { platform, 'hardware+': hardware, image } = sharedFields(machines.map((node) => nodeFields(node, proposal)));
-  return (hardware ?? image) === undefined ? undefined : withValues({ platform, 'hardware+': hardware, image });
+  const groups = [...Map.groupBy(machines, (node) => volumeClassOf(node, proposal))];
+  const [base, members = []] = groups.toSorted(([, left], [, right]) => right.length - left.length)[0] ?? [];
+  if (members.length < 2) return undefined;
+
+  const { platform, 'hardware+': hardware, image } = sharedFields(members.map((node) => nodeFields(node, proposal)));
+  if ((hardware ?? image) === undefined) return undefined;
+
+  return { fields: withValues({ platform, 'hardware+': hardware, image }), members, base };
+}
+
+function classesOf(proposal: ClusterProposal): readonly NewNode[] {
+  const shared = sharedClass(proposal);
+  const ofHardware = shared && { name: SHARED_CLASS, fields: withValues({ extends: shared.base, ...shared.fields }) };
+
+  return [...volumeClasses(proposal), ...(ofHardware === undefined ? [] : [ofHardware])];
 }
 
 /** The node's entry in a new file: its fields, without those of its class. */
 export function entryFields(node: NodeProposal, proposal: ClusterProposal): Fields {
   const fields = { ...nodeFields(node, proposal), ...dataVolumeFields(node, proposal) };
-  const shared = classFields(proposal);
-  if (shared === undefined || node.machine.platform === 'container') return fields;
-  return { role: node.role, class: SHARED_CLASS, ...ownFields(fields, shared) };
+  const shared = sharedClass(proposal);
+  if (shared?.members.includes(node))
+    return { role: node.role, class: SHARED_CLASS, ...ownFields(fields, shared.fields) };
+
+  const volumeClass = volumeClassOf(node, proposal);
+  return volumeClass === undefined ? fields : { role: node.role, class: volumeClass, ...fields };
 }
 
 export function nodeComments({ machine, hardware }: NodeProposal, talos: string): readonly string[] {

@@ -16,8 +16,7 @@ import { configOf } from '../../render/configured.ts';
 import { addNode, type NewNode } from '../../spec/edit-nodes.ts';
 import { sharedDiskProblem } from '../../spec/lint/volumes.ts';
 import { loadCluster } from '../../spec/load.ts';
-import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { reviewNode } from '../onboarding/review-node.ts';
@@ -25,6 +24,7 @@ import { DHCP_NOTE, diskNotes, keepsAddress, memoryWarnings, renderSurveys } fro
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
+import { withDataVolume, type ResolvedNode } from './add-data-volume.ts';
 import type { AddFlags } from './add.ts';
 import { networkOwners, nextNodeAddress, type IsInUse } from '../../app/onboarding/addresses.ts';
 
@@ -77,7 +77,22 @@ export async function nodeFromMachine(context: IchorContext, cluster: Cluster, r
   if (keepsAddress(node)) say(context, DHCP_NOTE);
   else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
 
-  return fileEntry(context, cluster, node, entry);
+  return withAnnouncedVolume(context, await fileEntry(context, cluster, node, entry), { cluster, machine, prompts });
+}
+
+/** Adds the data volume of the other nodes to the entry if it fits, and says which disk it takes. */
+export async function withAnnouncedVolume(
+  context: IchorContext,
+  written: NewNode,
+  known: { readonly cluster: Cluster; readonly machine?: Survey; readonly prompts?: Prompts },
+): Promise<NewNode> {
+  const { entry, note } = await withDataVolume(written, {
+    ...known,
+    resolve: (candidate) => resolveNode(context, known.cluster, candidate),
+  });
+  if (note !== undefined) say(context, note);
+
+  return entry;
 }
 
 /** Returns the new machines that match `--mac`, and shows them. If none matches, it shows all new machines. */
@@ -163,11 +178,6 @@ async function entryWithDisk(
   throw new IchorError('invalid-input', `${node.name} inherits an install disk that rules out ${chosen.disk.devPath}`, {
     hint: 'Nothing was written. Correct the patch or class that selects the disk; `ichor discover` shows the selectors.',
   });
-}
-
-interface ResolvedNode {
-  readonly spec: NodeSpec;
-  readonly config: EffectiveConfig | undefined;
 }
 
 /** Returns the new node with all that it inherits. The result is undefined if the file cannot be understood, which the caller reports later. */

@@ -14,7 +14,7 @@ import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openEnvironment } from '../world.ts';
-import { listNewMachines, nodeFromMachine } from './add-discover.run.ts';
+import { listNewMachines, nodeFromMachine, withAnnouncedVolume } from './add-discover.run.ts';
 import type { AddFlags } from './add.ts';
 import { shellWord } from '../../base/shell-word.ts';
 
@@ -35,7 +35,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
   const node =
     mac === undefined || isScanRequested
       ? await nodeFromMachine(context, cluster, { flags, name, mac, given: nodeFieldsFromFlags(flags) })
-      : { name, fields: nodeFieldsFromFlags(flags, mac) };
+      : await withAnnouncedVolume(this, { name, fields: nodeFieldsFromFlags(flags, mac) }, { cluster });
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);
   await validateEditedFiles(this, cluster, { node, after });

@@ -184,7 +184,7 @@ test.each([
 test.for<[string, readonly number[], string, readonly Turn[], readonly string[]]>([
   ['Enter', [256, 119], '', [], ['100GiB', '48GiB']],
   ['Enter, with a small disk', [256, 64], '', [], ['100GiB']],
-  ['Enter, with a control plane without workloads', [119, 256, 256], ' --control-planes 1', [], ['100GiB', '100GiB']],
+  ['Enter, with a control plane without workloads', [119, 256, 256], ' --control-planes 1', [], ['100GiB']],
   ['No', [256], '', [['Data volume', 'No:']], []],
   ['--yes', [256], ' --yes --machines 1', [], []],
 ])('%s decides which install disks get a data volume', async ([, sizes, flags, turns, limits]) => {
@@ -193,9 +193,10 @@ test.for<[string, readonly number[], string, readonly Turn[], readonly string[]]
   const said = await ichor(`${INIT} --print${flags}`, 0, person(...turns));
 
   expect(said.match(/(?<=maxSize: )\w+/g) ?? []).toEqual(limits);
-  expect(said.match(/local-path-provisioner/g) ?? []).toHaveLength(limits.length);
+  const withVolume = said.match(/class: (data-volume|common)/g)?.length ?? 0;
+  expect(said.match(/local-path-provisioner/g) ?? []).toHaveLength(Math.min(limits.length, 1));
   expect(said.includes('local-path: { install: true, default: true }')).toBe(limits.length > 0);
-  expect(said.match(/local-path: false/g) ?? []).toHaveLength(limits.length === 0 ? 0 : sizes.length - limits.length);
+  expect(said.match(/local-path: false/g) ?? []).toHaveLength(limits.length === 0 ? 0 : sizes.length - withVolume);
 });
 
 test('the recommended data volume fits the smallest disk that gets one, and gives a default class', async () => {
@@ -239,7 +240,7 @@ test.for<[string, number, string, readonly Turn[], string | undefined]>([
 
   const said = await ichor(`${INIT} --print${flags}`, 0, person(...turns));
 
-  expect(/local-path-provisioner:\s.*?disk: (\{.*?\}|\w+)/s.exec(said)?.[1]).toBe(place);
+  expect(/local-path-provisioner: \{ disk: (\{.*?\}|\w+)/.exec(said)?.[1]).toBe(place);
 });
 
 test.for([
