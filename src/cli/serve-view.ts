@@ -6,6 +6,7 @@ import type { ListenAddress } from '../base/listen.ts';
 import { wallClock } from '../base/system.ts';
 import { createApp, listen } from '../server/http.ts';
 import type { Log } from '../server/log.ts';
+import type { RehearsalState } from '../server/ui/answers.ts';
 import { mountView } from '../server/ui/view.ts';
 import type { IchorContext } from './context.ts';
 import { VERSION } from './version.ts';
@@ -15,6 +16,7 @@ import type { ViewFlags } from './view-flags.ts';
 export interface ViewOptions extends WatchOptions {
   /** Called for each successful, authenticated API request. */
   readonly onVisit?: () => void;
+  readonly rehearsal?: RehearsalState;
 }
 
 export interface ServedView {
@@ -39,14 +41,18 @@ export async function serveView(
     await next();
     if (request.res.ok) options.onVisit?.();
   });
-  mount(context, { app, access, watch, environment: options.environment });
+  mount(context, { app, access, watch, environment: options.environment }, options.rehearsal);
   const server = await listen(app, address, access.tls);
 
   return { link: access.link(server.port), watch, ended: watch.run().finally(server.close) };
 }
 
-function mount({ redactor }: IchorContext, { app, access, watch, environment }: Omit<ServiceDeps, 'log'>): void {
-  mountView(app, access, { watch, environment, redactor, wall: wallClock, version: VERSION });
+function mount(
+  { redactor }: IchorContext,
+  { app, access, watch, environment }: Omit<ServiceDeps, 'log'>,
+  rehearsal?: RehearsalState,
+): void {
+  mountView(app, access, { watch, environment, redactor, rehearsal, wall: wallClock, version: VERSION });
 }
 
 export interface ServiceDeps {

@@ -10,7 +10,7 @@ import { decimalSize } from '../../src/base/byte-size.ts';
 export function ProtectionPage({ cluster, hasFile }: { readonly cluster: string; readonly hasFile: boolean }) {
   return (
     <Loaded live={useLive<ProtectionView>(pathOf('clusters', cluster, 'protection'), 5_000)}>
-      {({ notes, backups, volumes, certificates, place }) => (
+      {({ notes, backups, volumes, certificates, place, noBackups }) => (
         <>
           <Notes notes={notes} />
           {hasFile && (
@@ -26,11 +26,7 @@ export function ProtectionPage({ cluster, hasFile }: { readonly cluster: string;
                 ['Location', ({ location }) => location, 'mono dim fill wide'],
               ]}
               textOf={({ source, location }) => `${source} ${location}`}
-              empty={
-                place === undefined
-                  ? 'It is not known which backups there are.'
-                  : 'There is no backup. `ichor backup` takes one.'
-              }
+              empty={place === undefined ? 'It is not known which backups there are.' : noBackups}
             />
           )}
           {hasFile && volumes && (

@@ -39,7 +39,7 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
           textOf={({ title = '', command, commit = '', word, message }) =>
             `${title} ${command} ${commit} ${word} ${message}`
           }
-          empty="The journal has no run of this cluster. One appears here as soon as `ichor apply` starts."
+          empty="The journal has no run of this cluster. One appears here as soon as it starts."
         />
       )}
     </Loaded>
@@ -123,11 +123,7 @@ export function BootsPage({ cluster }: { readonly cluster: string }) {
   return (
     <Loaded live={useLive<BootsView>(pathOf('clusters', cluster, 'boots'), 1_000)}>
       {({ lanes }) => (
-        <Timeline
-          title="Latest network boots"
-          lanes={lanes}
-          empty="No machine has booted from `ichor serve netboot`."
-        />
+        <Timeline title="Latest network boots" lanes={lanes} empty="No machine has booted from Ichor's boot server." />
       )}
     </Loaded>
   );

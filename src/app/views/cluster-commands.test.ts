@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withClusterNamed, commandFor, withWorldNamed } from './cluster-commands.ts';
+import { withClusterNamed, commandFor, withoutCommands, withWorldNamed } from './cluster-commands.ts';
 import { RULES } from '../../health/rules/all.ts';
 
 test.each([
@@ -49,4 +49,12 @@ test('no rule prints a command that depends on a current context, except for a n
   });
 
   expect(unbound).toEqual([]);
+});
+
+test('`ichor watch` gets the cluster file as its argument', () => {
+  expect(commandFor('ichor watch', 'lab.yaml')).toBe('ichor watch lab.yaml');
+});
+
+test('advice for a rehearsal keeps only its sentences without a command', () => {
+  expect(withoutCommands('Check the cable. `ichor doctor` says more. Then wait.')).toBe('Check the cable. Then wait.');
 });

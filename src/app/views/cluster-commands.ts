@@ -28,12 +28,21 @@ export function commandFor(command: string, file: string | undefined): string {
     return isMentioned ? command : commandFor(command.replace('kubectl', 'ichor kubectl --'), file);
   }
 
+  if (file !== undefined && command === 'ichor watch') return `${command} ${shellWord(file)}`;
   if (file === undefined || WITHOUT_FILE.test(command)) return command;
 
   const end = command.search(/ (--|[>|]|&&) |$/);
   const own = command.slice(0, end);
   const namesFile = / (-f|--file)[ =]/.test(own) || own.includes(` ${shellWord(file)}`);
   return namesFile ? command : `${own} -f ${shellWord(file)}${command.slice(end)}`;
+}
+
+/** Leaves out the sentences that have a command, for a cluster that no command can reach. */
+export function withoutCommands(text: string): string {
+  return text
+    .split(/(?<=\.)\s+(?=[A-Z`])/)
+    .filter((sentence) => !/(?:^|`)(?:ichor|kubectl|talosctl) /.test(sentence))
+    .join(' ');
 }
 
 /** The commands that start a simulation of their own, or only print help. */

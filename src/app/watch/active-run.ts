@@ -187,11 +187,16 @@ function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRu
     steps.some((one) => one.node === node && !ended.has(one.id)) ||
     now - (events.findLast((one) => one.node === node)?.time ?? 0) < SETTLE_MS;
   const nodes = [...touched].filter((node) => node !== undefined).filter(isAway);
-  const isBringUp = steps.some((step) => traitsOf(step).startsEtcd === 'empty');
 
   return {
     holder: `\`${started.command}\``,
     nodes: touched.has(undefined) ? 'any' : nodes,
-    isBringUp: isBringUp || undefined,
+    isBringUp: plansBringUp(events) || undefined,
   };
+}
+
+export function plansBringUp(events: readonly RunEvent[]): boolean {
+  return events.some(
+    (one) => one.kind === 'plan' && one.plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'),
+  );
 }

@@ -8,7 +8,7 @@ import { isAmong, type Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, printProse, say, stderrColours, stdoutColours } from '../output.ts';
-import { groupFindings } from '../terminal/findings.ts';
+import { groupFindings } from '../../app/views/merged-findings.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { renderNotes, renderPlan } from '../terminal/plan.ts';
 import type { Said } from '../terminal/said.ts';

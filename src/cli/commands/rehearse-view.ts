@@ -32,6 +32,7 @@ export async function runWithWebView(
   const stop = new AbortController();
   const opened = new AbortController();
   const host = { ...context, signal: AbortSignal.any([context.signal, stop.signal]) };
+  let endedAt: number | undefined;
   const { link, ended } = await serveView(
     host,
     { insecureHttp: false },
@@ -42,6 +43,7 @@ export async function runWithWebView(
       intervalMs: INTERVAL_MS * speed,
       deadlineMs: VISIT_TIMEOUT_MS * speed,
       bundle,
+      rehearsal: { endedAt: () => endedAt },
       onVisit: () => opened.abort(),
     },
   );
@@ -55,6 +57,7 @@ export async function runWithWebView(
     }
 
     const exit = await run();
+    endedAt = clock.now();
     if (context.signal.aborted) return exit;
 
     context.process.stderr.write(`\nWeb view: ${link}\nThe simulated machines and the view stay until Ctrl-C.\n`);

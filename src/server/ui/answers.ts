@@ -19,7 +19,6 @@ import {
   doctorView,
   nodesOf,
   stalenessNotes,
-  protectionView,
   reportedNotes,
   errorNote,
 } from './cluster-view.ts';
@@ -28,6 +27,8 @@ import { logView, nodeView } from './node-view.ts';
 import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import { differenceOf } from './plan-edits.ts';
 import { planView, withInvalidFile } from './plan-view.ts';
+import { asBringUp } from './planned.ts';
+import { protectionView } from './protection-view.ts';
 import { ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
@@ -47,6 +48,13 @@ export interface ViewSources extends Pick<Host, 'redactor'> {
   /** The real clock. A simulation's clock runs faster. */
   readonly wall: Clock;
   readonly version: string;
+  readonly rehearsal?: RehearsalState;
+}
+
+/** A rehearsal serves the view before its machines have booted. Its secrets are only in memory, so no other command can reach its cluster. */
+export interface RehearsalState {
+  /** When the bring-up ended, on the simulation's clock. */
+  readonly endedAt: () => number | undefined;
 }
 
 /** Poll interval for another replica's cluster while its page is open. */
@@ -93,9 +101,10 @@ export class ViewApi {
 
   async fleet(): Promise<model.FleetView> {
     const { watch, environment, version } = this.#sources;
-    const clusters = this.#states().map(async (state) =>
-      clusterSummary(state, await this.#withFleetTimeout(() => this.#runs.current(state.name))),
-    );
+    const clusters = this.#states().map(async (state) => {
+      const run = await this.#currentRun(state.name);
+      return clusterSummary(this.#withBringUp(state, run), run);
+    });
     const notes =
       watch.sourceError === undefined ? [] : [errorNote(watch.sourceError, 'The files may be out of date: ')];
 
@@ -103,15 +112,17 @@ export class ViewApi {
   }
 
   nodes(): model.NodesView {
-    return { nodes: this.#states().flatMap(nodesOf) };
+    return { nodes: this.#states().flatMap((state) => nodesOf(this.#withBringUp(state))) };
   }
 
   async cluster(name: string): Promise<model.ClusterView> {
-    const { state, poll } = await this.#requirePoll(name);
-    const view = clusterView(state, poll, this.#updates(poll));
+    const { state: polled, poll } = await this.#requirePoll(name);
+    const state = this.#withBringUp(polled, await this.#currentRun(name));
+    const view = clusterView(state, state.poll ?? poll, this.#updates(poll));
     const nodes = view.nodes.map((node) =>
       node.macs.length > 0 ? node : { ...node, macs: this.#history.macs(name, node.name) },
     );
+
     return { ...view, nodes, notes: this.#history.withStartTimes(name, view.notes) };
   }
 
@@ -155,11 +166,15 @@ export class ViewApi {
     const planned = planView(poll, opened.bundle);
     const view = state.fileError === undefined ? planned : withInvalidFile(planned);
 
-    return { ...view, notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
+    return {
+      ...view,
+      command: this.#sources.rehearsal ? undefined : view.command,
+      notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes],
+    };
   }
 
   async protection(name: string): Promise<model.ProtectionView> {
-    return protectionView((await this.#requirePoll(name)).poll);
+    return protectionView((await this.#requirePoll(name)).poll, this.#sources.rehearsal !== undefined);
   }
 
   async doctor(name: string): Promise<model.DoctorView> {
@@ -247,6 +262,20 @@ export class ViewApi {
     return this.#boots.get([name], NODE_CACHE_MS / 2, async () =>
       bootsView(await readBootTimelines(store, name), clock.now(), spec),
     );
+  }
+
+  #currentRun(name: string): Promise<model.RunSummary | undefined> {
+    return this.#withFleetTimeout(() => this.#runs.current(name));
+  }
+
+  /** The journal and a rehearsal know of a bring-up before a poll does. */
+  #withBringUp(state: ClusterState, run?: model.RunSummary): ClusterState {
+    const { rehearsal } = this.#sources;
+    const { poll } = state;
+    if (poll === undefined || poll.run?.isBringUp === true) return state;
+
+    const isRehearsing = rehearsal !== undefined && poll.startedAt < (rehearsal.endedAt() ?? Infinity);
+    return isRehearsing || run?.isBringUp === true ? { ...state, poll: asBringUp(poll) } : state;
   }
 
   /** Gives up after a short timeout, so that a slow store cannot block the fleet pages. */

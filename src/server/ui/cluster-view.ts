@@ -1,14 +1,14 @@
-/** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
+/** Builds a cluster's web views: fleet summary, overview and diagnosis. */
 import { causesOfPoll } from '../../app/watch/poll-results.ts';
 import { addonRows } from '../../app/views/addons.ts';
 import { dailyScheduleText, scheduleText } from '../../app/views/backups.ts';
 import { announcedGrowth } from '../../app/views/volumes.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
-import { healthOf, nodeRows, type HealthViewInput, vipOf } from '../../app/views/health.ts';
+import { healthOf, nodeRows, type Health, type HealthViewInput, vipOf } from '../../app/views/health.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
-import { newestGoodBackup, sourceText, type BackupSource } from '../../backup/names.ts';
+import { newestGoodBackup } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
@@ -27,21 +27,37 @@ import type {
   DoctorView,
   NodeSummary,
   Note,
-  ProtectionView,
   RunSummary,
   UpdateView,
 } from './model.ts';
 import { INVALID_FILE, planBadge } from './plan-view.ts';
+import { plannedWorkOf } from './planned.ts';
 import { memoizeByObject } from '../../base/once.ts';
-import type { ClaimEvidence } from '../../health/gather/volume-backups.ts';
 import { isNewer } from '../../health/newer-versions.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
-import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 import { notPermittedIn } from '../../health/overall.ts';
 import { ONLY_FOR_ADMIN } from '../../health/without-file/admin-rules.ts';
 
 function healthViewInput({ spec, observation, conditions, causes, results, run }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes, results, run };
+}
+
+/** While a run or a reboot explains every fault, the headline reports that work. */
+function headlineOf(result: PollResult): Badge & Pick<Health, 'count'> {
+  const health = healthOf(healthViewInput(result));
+  const work = plannedWorkOf(result);
+  if (work?.explainsCluster !== true || health.tone === 'good' || result.run?.isBringUp === true) return health;
+
+  const causes = result.causes.filter((cause) => !work.explainsCause(cause));
+  const hasFailedCheck = result.conditions.some((one) => one.state === 'failed' && !work.explainsCheck(one));
+
+  return hasFailedCheck || worstOpenItem({ causes }) !== undefined ? health : { ...work.badge, count: health.count };
+}
+
+/** Replaces the badge of a part of the cluster that is down only because of planned work. */
+function unlessPlanned(result: PollResult, badge: Badge): Badge {
+  if (badge.tone !== 'bad' || plannedWorkOf(result)?.explainsCluster !== true) return badge;
+  return { word: result.run?.isBringUp === true ? 'starting' : 'waiting', tone: 'busy' };
 }
 
 const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary[] => {
@@ -53,8 +69,10 @@ const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary
       cluster: result.spec.name,
       name: node,
       role,
-      word: state,
-      tone,
+      ...((tone === 'bad' || state === 'unreachable' ? plannedWorkOf(result)?.stateOf(node) : undefined) ?? {
+        word: state,
+        tone,
+      }),
       marks,
       talos,
       kubernetes,
@@ -108,16 +126,21 @@ function isPlannedChange({ rule }: Cause, { spec, observation, plan }: PollResul
   });
 }
 
-const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
-  ...listedCauses(causesOfPoll(result))
-    .filter((cause) => !isPlannedChange(cause, result))
-    .map(causeNote),
-  ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
-    tone: checkBadge(one).tone,
-    text: conditionText(one),
-    hint: one.hint,
-  })),
-]);
+const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => {
+  const work = plannedWorkOf(result);
+  if (work !== undefined && result.run?.isBringUp === true) return [work.note];
+
+  const causes = listedCauses(causesOfPoll(result)).filter(
+    (cause) => !isPlannedChange(cause, result) && !work?.explainsCause(cause),
+  );
+  const checks = sortConditions(result.conditions, result.causes).wrong.filter((one) => !work?.explainsCheck(one));
+
+  return [
+    ...(work === undefined ? [] : [work.note]),
+    ...causes.map(causeNote),
+    ...checks.map((one) => ({ tone: checkBadge(one).tone, text: conditionText(one), hint: one.hint })),
+  ];
+});
 
 /** The volumes of the cluster, or of one node, that grow at the next boot. */
 export function growthNotes({ plan, observation }: PollResult, node?: string): readonly Note[] {
@@ -169,17 +192,15 @@ function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout']
 }
 
 /** What the credentials of a cluster without a file do not show. */
-function notCheckedNotes({ spec, results }: PollResult): readonly Note[] {
+export function notCheckedNotes({ spec, results }: PollResult): readonly Note[] {
   const gaps = [spec.running?.isReader ? ONLY_FOR_ADMIN : [], notPermittedIn(results)].flat();
   return gaps.map((gap) => ({ tone: 'idle', text: `Not checked: ${gap}.` }));
 }
 
-const BRING_UP: Note = { tone: 'busy', text: 'A run is bringing the cluster up. It reports what goes wrong.' };
-
 function notesOf(state: ClusterState): readonly Note[] {
   const all = [
     ...stalenessNotes(state),
-    ...(state.poll === undefined ? [] : state.poll.run?.isBringUp === true ? [BRING_UP] : observedNotes(state.poll)),
+    ...(state.poll === undefined ? [] : observedNotes(state.poll)),
     ...reportedNotes(state),
   ];
   return all.toSorted((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
@@ -191,10 +212,11 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   const having = (tone: Badge['tone']): number => nodes.filter((node) => node.tone === tone).length;
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
     [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
-  const health = result && healthOf(healthViewInput(result));
+  const health = result && headlineOf(result);
   const hasFile = state.accessFlags === undefined;
   const schedule = result && hasFile ? scheduleOf(result) : undefined;
-  const lostQuorum = result && errorBadge(state) === undefined ? quorumLine(result.causes) : undefined;
+  const isPlanned = result && plannedWorkOf(result)?.explainsCluster;
+  const lostQuorum = result && !isPlanned && errorBadge(state) === undefined ? quorumLine(result.causes) : undefined;
   const { word, tone } =
     errorBadge(state) ??
     health ??
@@ -207,7 +229,12 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     word,
     tone,
     count: health?.count ?? counted(nodes.length, 'node'),
-    nodes: { good: having('good'), warning: having('warning'), bad: having('bad'), idle: having('idle') },
+    nodes: {
+      good: having('good'),
+      warning: having('warning') + having('busy'),
+      bad: having('bad'),
+      idle: having('idle'),
+    },
     talos: versions('talos'),
     kubernetes: versions('kubernetes'),
     plan: result && hasFile ? (state.fileError === undefined ? planBadge(result) : INVALID_FILE) : undefined,
@@ -261,22 +288,18 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
   const { spec, observation, conditions } = result;
   const nodes = observedNodes(result);
   const vip = vipOf(spec);
-  const endpoint = conditions.find(({ name }) => name === 'endpoint');
+  const etcd = etcdView(result);
   const answers = observation.kubernetes.kind === 'read';
 
   return {
     nodes,
     endpoint: spec.endpoint.url,
-    api: !answers
-      ? { word: 'unreachable', tone: 'bad' }
-      : endpoint?.state === 'failed' || diagnosedChecks(result.causes, conditions).has('endpoint')
-        ? { word: 'endpoint fails', tone: 'bad' }
-        : { word: 'reachable', tone: 'good' },
+    api: unlessPlanned(result, apiBadge(result)),
     vip:
       vip === undefined
         ? undefined
         : { address: vip, holders: nodes.flatMap(({ name, marks }) => (marks.includes('VIP') ? name : [])) },
-    etcd: etcdView(result),
+    etcd: { ...etcd, ...unlessPlanned(result, etcd) },
     talos: spec.talos,
     kubernetes: spec.kubernetes,
     notes: [...notesOf(state), ...growthNotes(result), ...notCheckedNotes(result)],
@@ -294,11 +317,20 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
-        ...checkBadge(one),
+        ...(plannedWorkOf(result)?.explainsCheck(one) ? unlessPlanned(result, checkBadge(one)) : checkBadge(one)),
         title: one.title,
         message: one.message,
       })),
   };
+}
+
+function apiBadge({ observation, conditions, causes }: PollResult): Badge {
+  if (observation.kubernetes.kind !== 'read') return { word: 'unreachable', tone: 'bad' };
+
+  const endpoint = conditions.find(({ name }) => name === 'endpoint');
+  const fails = endpoint?.state === 'failed' || diagnosedChecks(causes, conditions).has('endpoint');
+
+  return fails ? { word: 'endpoint fails', tone: 'bad' } : { word: 'reachable', tone: 'good' };
 }
 
 const addonsOf = memoizeByObject(({ spec, observation }: PollResult) => {
@@ -310,7 +342,7 @@ const addonsOf = memoizeByObject(({ spec, observation }: PollResult) => {
   });
 });
 
-const scheduleOf = memoizeByObject(
+export const scheduleOf: (result: PollResult) => ReturnType<typeof scheduleText> = memoizeByObject(
   ({ spec, backups, observation, evidence }: PollResult) =>
     dailyScheduleText(evidence.backupSummary?.daily) ?? scheduleText(spec, valueOf(backups), observation.at),
 );
@@ -330,102 +362,6 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
 
   const detail = spare === 0 ? 'quorum; cannot lose a member' : `quorum; can lose ${counted(spare, 'member')}`;
   return { word, tone: healthy < etcd.size ? 'warning' : 'good', detail };
-}
-
-const EXPIRY_TONES = { valid: 'good', expiring: 'warning', expired: 'bad', revoked: 'bad' } as const;
-
-const TAKEN_BY: Readonly<Record<BackupSource, string>> = {
-  ichor: 'Ichor',
-  'talos-backup': 'talos-backup',
-  automatic: 'a run, before its changes',
-  daily: 'Ichor, daily',
-};
-
-const NO_VOLUMES: Note = {
-  tone: 'idle',
-  text: 'These backups hold etcd, with the objects of Kubernetes. They hold no data of any volume.',
-  hint: 'The feature `volume-backup` saves the PVCs of local-path. Longhorn and Ceph have their own tools.',
-};
-
-const PROTECTION_RULES: ReadonlySet<string> = new Set([
-  'backup-old',
-  'certificate-expires',
-  'talosconfig-expires',
-  'volume-backup-failed',
-  'volume-not-covered',
-  'volume-not-restored',
-  'volume-backup-unclaimed',
-  'volumes-on-dead-node',
-  'volume-history-unclear',
-]);
-
-function claimBadge(
-  { coverage, folder, backedUpAt, overdueAt = Infinity, unrestored, excuse }: ClaimEvidence,
-  now: number,
-): Badge {
-  if (unrestored !== undefined && excuse !== 'accepted')
-    return { word: 'not restored', tone: excuse === undefined ? 'bad' : 'warning' };
-  if (coverage !== 'covered') return { word: 'not covered', tone: 'warning' };
-  if (folder === 'empty') return { word: 'empty', tone: 'idle' };
-  if (backedUpAt === undefined) return { word: 'no backup', tone: 'warning' };
-
-  return now > overdueAt ? { word: 'overdue', tone: 'warning' } : { word: 'saved', tone: 'good' };
-}
-
-function volumeRows({ evidence: { volumeBackups, localClaims, at } }: PollResult): ProtectionView['volumes'] {
-  const judged = (volumeBackups?.claims ?? []).map((one) => ({
-    claim: one.claim,
-    node: one.node,
-    backedUpAt: one.excuse === 'accepted' ? one.backedUpAt : (one.unrestored?.takenAt ?? one.backedUpAt),
-    ...claimBadge(one, at),
-  }));
-
-  const word = volumeBackups?.whyUnread === undefined ? 'no known backup' : 'backups not listed';
-  const others = (localClaims ?? [])
-    .filter(({ claim }) => !judged.some((row) => row.claim === claim))
-    .map(({ claim, node }) => ({ claim, node, backedUpAt: undefined, word, tone: 'idle' as const }));
-  if (judged.length + others.length === 0) return undefined;
-
-  return [...judged, ...others].toSorted((left, right) => left.claim.localeCompare(right.claim));
-}
-
-export function protectionView(result: PollResult): ProtectionView {
-  const { backups, certificates, causes, observation } = result;
-  const { tone, text, hint } = scheduleOf(result);
-  const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
-
-  return {
-    place: backups.kind === 'read' ? backups.source : undefined,
-    backups: (valueOf(backups) ?? []).map((backup) => ({
-      takenAt: backup.takenAt,
-      sizeBytes: backup.sizeBytes,
-      source: sourceText(backup, TAKEN_BY[backup.source]),
-      location: backup.location,
-    })),
-    volumes: volumeRows(result),
-    certificates: certificates
-      .map(({ name, source, place, state, expiresAt, renewal, fix }) => ({
-        name,
-        place: source === 'bundle' ? 'bundle' : place,
-        word: state,
-        tone: EXPIRY_TONES[state],
-        expiresAt: expiresAt === undefined ? undefined : Date.parse(expiresAt),
-        renewal: state === 'valid' ? renewal : fix,
-      }))
-      .toSorted((left, right) => Number(left.tone === 'good') - Number(right.tone === 'good')),
-    notes: [
-      ...(backups.kind === 'read'
-        ? []
-        : [{ tone: 'bad' as const, text: `The backups cannot be listed: ${backups.why}.` }]),
-      ...causes.filter(({ rule }) => PROTECTION_RULES.has(rule)).map(causeNote),
-      ...(result.spec.running === undefined
-        ? [{ tone, text, hint }, ...(hasVolumeBackup(result.spec) ? [] : [NO_VOLUMES])]
-        : notCheckedNotes(result)),
-      ...(away.length === 0
-        ? []
-        : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),
-    ],
-  };
 }
 
 export function doctorView(

@@ -305,6 +305,8 @@ export interface RunSummary extends Badge {
   /** The time of the run's last event. Undefined while the run is in progress. */
   readonly endedAt: number | undefined;
   readonly message: string;
+  /** True once the run has begun to create the cluster. */
+  readonly isBringUp?: boolean;
 }
 
 export interface RunsView {
@@ -359,6 +361,8 @@ export interface ProtectionView {
     readonly source: string;
     readonly location: string;
   }[];
+  /** The text for an empty list. The server completes its command. */
+  readonly noBackups: string;
   /** The node-local PVCs. Undefined if there are none, or while they cannot be read. */
   readonly volumes:
     | readonly (Badge & {

@@ -1,5 +1,6 @@
 /** Builds the plan's web view: the differences, outcomes and consequences, and all steps. */
 import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
+import { mergeAcrossNodes } from '../../app/views/merged-findings.ts';
 import { notesOf, worstFirst } from '../../app/views/plan-notes.ts';
 import { totalEstimateMs } from '../../app/views/plan-stages.ts';
 import type { OpenedClusterContext } from '../../app/watch/session.ts';
@@ -116,10 +117,10 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
           : { word: step.impact, tone: impactTone(step.impact) },
       reason: edits.reasonOf(step),
     })),
-    notes: worstFirst(notesOf(input).filter((one) => !isPodOutage(one))).map(
-      ({ severity, message, hint, stops }): Note => ({
+    notes: mergeAcrossNodes(worstFirst(notesOf(input).filter((one) => !isPodOutage(one)))).map(
+      ({ severity, message, hint, stops, where }): Note => ({
         tone: tones[stops === undefined ? severity : 'error'],
-        text: message,
+        text: where === undefined ? message : `${where.file}:${where.line}: ${message}`,
         hint,
       }),
     ),

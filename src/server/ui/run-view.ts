@@ -26,6 +26,7 @@ export interface RunBounds {
   readonly changes?: string;
   /** The time of the first event of a step. */
   readonly beganAt: number | undefined;
+  readonly isBringUp?: boolean;
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
   /** The time of the last new event, on this process's clock. The run's own clock may differ. */
   readonly lastActivityAt: number;
@@ -95,7 +96,7 @@ function resultText({ message, up }: NonNullable<RunBounds['finished']>, changes
 
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
-  { first, title, changes, beganAt, last, finished, lastActivityAt, shiftMs }: RunBounds,
+  { first, title, changes, beganAt, isBringUp, last, finished, lastActivityAt, shiftMs }: RunBounds,
   now: number,
   isNewest: boolean,
 ): RunSummary {
@@ -103,6 +104,7 @@ export function runSummary(
     id: first.runId,
     command: first.command,
     title,
+    isBringUp,
     commit: first.commit && shortCommit(first.commit),
     startedAt: first.time + shiftMs,
     beganAt: beganAt === undefined ? undefined : beganAt + shiftMs,

@@ -1,5 +1,6 @@
 /** Reads the runs of all processes from the journal. Summaries of finished runs are cached. */
 import type { Environment } from '../../app/environment/environment.ts';
+import { plansBringUp } from '../../app/watch/active-run.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
@@ -112,6 +113,7 @@ export class RunReader {
             title: runTitle(events),
             changes: finished && runChanges(events),
             beganAt,
+            isBringUp: (beganAt !== undefined && plansBringUp(events)) || undefined,
             finished: finished && withUp(finished, cluster),
             ...this.#timesOf(last, before, finished === undefined),
           }

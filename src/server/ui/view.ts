@@ -10,7 +10,7 @@ import { ViewApi, type ViewSources } from './answers.ts';
 import { errorNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
-import { inWorld, withClusterNamed, withWorldNamed } from '../../app/views/cluster-commands.ts';
+import { inWorld, withClusterNamed, withoutCommands, withWorldNamed } from '../../app/views/cluster-commands.ts';
 import { withAccessFlags } from '../../health/without-file/commands.ts';
 
 /** The only static files that are served. tools/build-ui.ts puts them beside the program. */
@@ -50,10 +50,17 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 /** The access guard does not apply to routes that were registered earlier, such as `/metrics`. */
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new ViewApi(sources);
-  const send = async (context: Context, answer: () => unknown, named = (text: string) => text): Promise<Response> => {
+  const send = async (context: Context, answer: () => unknown, namer?: CommandNamer): Promise<Response> => {
     const [status, shown] = sources.redactor.redactJson(await outcomeOf(answer));
+
+    // Logs and configs are shown as they are.
+    const isVerbatim = status === 200 && /\/nodes\/[^/]+\/(logs|config)$/.test(context.req.path);
+    const named = namer === undefined || isVerbatim ? (text: string) => text : namer;
+
     // The page renders text safely, but bidirectional control characters still need escaping.
-    const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(named(one)) : one));
+    const body = JSON.stringify(shown, (key, one: unknown) =>
+      typeof one === 'string' ? withEscapes(named(one, key)) : one,
+    );
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
     const headers = { etag, 'ichor-time': String(Math.round(sources.environment.clock.now())) };
     if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
@@ -66,9 +73,7 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
   for (const [path, route] of Object.entries(ROUTES))
     app.get(`/api/${path}`, (context) => {
       const names = { cluster: '', id: '', ...context.req.param() };
-      // Logs and configs are shown as they are.
-      const named = /\/(logs|config)$/.test(path) ? undefined : commandNamer(sources, names.cluster);
-      return send(context, () => route(answers, names, context.req.query()), named);
+      return send(context, () => route(answers, names, context.req.query()), commandNamer(sources, names.cluster));
     });
 
   for (const [path, [name, type]] of Object.entries(FILES))
@@ -84,11 +89,18 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     });
 }
 
+/** `field` is the text's key in the answer. */
+type CommandNamer = (text: string, field: string) => string;
+
+const ADVICE_FIELDS: ReadonlySet<string> = new Set(['hint', 'remedy', 'fix', 'renewal']);
+
 /** Makes the commands in a text act on this cluster, and on its simulation if it is one. A text may also be just a command. */
-function commandNamer({ watch, environment: { simulated } }: ViewSources, cluster: string): (text: string) => string {
+function commandNamer({ watch, environment: { simulated }, rehearsal }: ViewSources, cluster: string): CommandNamer {
   const { file, accessFlags } = watch.state(cluster) ?? {};
 
-  return (text) => {
+  return (text, field) => {
+    if (rehearsal !== undefined && ADVICE_FIELDS.has(field)) return withoutCommands(text);
+
     const named = file === undefined || accessFlags ? withAccessFlags(text, accessFlags) : withClusterNamed(text, file);
     const isCommand = /^ichor \S+ [^`\n]*[^`\n.]$/.test(named) && named.includes(file ?? '.yaml');
 

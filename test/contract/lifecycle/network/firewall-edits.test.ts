@@ -1,7 +1,7 @@
 /** A run stops for a port that it would close, and for no port that is closed already. */
 import { expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
-import { mergeAcrossNodes } from '../../../../src/cli/terminal/findings.ts';
+import { mergeAcrossNodes } from '../../../../src/app/views/merged-findings.ts';
 import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
