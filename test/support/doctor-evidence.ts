@@ -230,3 +230,23 @@ export const apiRestart = (agoMs: number): Change =>
     facts({ starts: { etcd: NOW - 3_600_000, 'kube-apiserver': NOW - agoMs } }, 'cp-1'),
     inside('config', { changedAt: NOW - agoMs - 30_000 }, 'cp-1'),
   );
+
+/** Adds a word to each text that comes from a log. */
+export function markLogs({ nodes, kubernetes = {} }: Draft): void {
+  const { pods = [], podLogs = [], podErrors = [], apiErrors = [], issuerErrors = [] } = kubernetes;
+  const mark = (holders: readonly Draft[], key: string): void =>
+    holders.forEach((one) => one?.[key] && (one[key] += ' CANARY'));
+
+  for (const { logs = {}, problems = [], controllers = [], refusedPods = [], facts: read } of nodes) {
+    mark([...Object.values(logs), ...refusedPods.map(({ lines }: Draft) => lines)].flat(), 'text');
+    mark(
+      problems.filter(({ kind }: Draft) => kind === 'crash' || kind === 'time'),
+      'message',
+    );
+    mark(controllers, 'error');
+    mark([read.install], 'failure');
+  }
+
+  mark([...[...podLogs, ...podErrors].flatMap(({ lines }) => lines), ...apiErrors, ...issuerErrors], 'text');
+  for (const one of pods) one.messages = one.messages.map((text: string) => `${text} CANARY`);
+}

@@ -1,6 +1,8 @@
 /** What a watcher carries from one poll of a cluster to the next. It outlives sessions, which end with a changed file or a failed poll. */
-import { HISTORY_RECORD, type History } from '../../health/vitals/history.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { HISTORY_RECORD, withoutEntries, type History } from '../../health/vitals/history.ts';
 import { VitalsReader } from '../../health/vitals/vitals-reader.ts';
+import type { Redactor } from '../../secrets/redact.ts';
 import { readHistory } from '../diagnosis/vitals.ts';
 import type { Environment } from '../environment/environment.ts';
 import { RunFinder } from './active-run.ts';
@@ -42,14 +44,18 @@ export class ClusterMemory {
     this.#vitals = undefined;
   }
 
-  /** A store that fails costs only what a restart would have remembered, and the alerts' own records already warn of it. */
-  async save(history: History): Promise<void> {
+  /**
+   * An entry that has a secret is left out, since a redacted address would look like a changed one. A store that fails costs only what a
+   * restart would have remembered, and the alerts' records already warn of it.
+   */
+  async save(history: History, redactor: Pick<Redactor, 'redactForStorage'>): Promise<void> {
     const content = JSON.stringify(history, (key, value: unknown) =>
       key === 'at' || key === 'seenAt' ? undefined : value,
     );
     if (content === this.#saved?.content && Math.abs(history.at - this.#saved.at) < SAVE_EVERY_MS) return;
 
     this.#saved = { at: history.at, content };
-    await this.#environment.store.records.update(this.#cluster, HISTORY_RECORD, () => history).catch(() => undefined);
+    const stored = withoutEntries(history, (entry) => !isDeepStrictEqual(redactor.redactForStorage(entry), entry));
+    await this.#environment.store.records.update(this.#cluster, HISTORY_RECORD, () => stored).catch(() => undefined);
   }
 }

@@ -81,7 +81,7 @@ export class WatchSession {
       },
       upkeep: { isThorough: true, isSummarized: true, cache: this.#cache },
     });
-    await this.#memory.save(vitals.history);
+    await this.#memory.save(vitals.history, this.#opened.host.redactor);
 
     const { run, certificates = [] } = status.evidence;
     const rebooting = await this.#followShutdowns(lifecycle, status, signal);

@@ -13,6 +13,7 @@ import {
   inside,
   kube,
   log,
+  markLogs,
   node,
   NOW,
   planes,
@@ -522,26 +523,6 @@ test('reading a log or an object is the whole fix of no rule', () => {
   expect(onlyReads([inspect('ichor logs NODE etcd'), ' shows why.'])).toBe(true);
   expect(RULES.filter(({ remedy }) => onlyReads(remedy)).map(({ id }) => id)).toEqual([]);
 });
-
-/** Adds a word to each text that comes from a log. */
-function markLogs({ nodes, kubernetes = {} }: Draft): void {
-  const { pods = [], podLogs = [], podErrors = [], apiErrors = [], issuerErrors = [] } = kubernetes;
-  const mark = (holders: readonly Draft[], key: string): void =>
-    holders.forEach((one) => one?.[key] && (one[key] += ' CANARY'));
-
-  for (const { logs = {}, problems = [], controllers = [], refusedPods = [], facts: read } of nodes) {
-    mark([...Object.values(logs), ...refusedPods.map(({ lines }: Draft) => lines)].flat(), 'text');
-    mark(
-      problems.filter(({ kind }: Draft) => kind === 'crash' || kind === 'time'),
-      'message',
-    );
-    mark(controllers, 'error');
-    mark([read.install], 'failure');
-  }
-
-  mark([...[...podLogs, ...podErrors].flatMap(({ lines }) => lines), ...apiErrors, ...issuerErrors], 'text');
-  for (const one of pods) one.messages = one.messages.map((text: string) => `${text} CANARY`);
-}
 
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
   const [fires = all(), ...quiet] = CASES[rule.id] ?? [];

@@ -47,3 +47,19 @@ export function storedHistory(record: unknown, now: number): History {
 
   return parsed !== undefined && now - parsed.at < REMEMBERED_MS ? parsed : NO_HISTORY;
 }
+
+/** `isLeftOut` gets each entry as a pair of its name and its value. */
+export function withoutEntries(history: History, isLeftOut: (entry: readonly [string, unknown]) => boolean): History {
+  const kept = <T>(entries: Readonly<Record<string, T>>): Readonly<Record<string, T>> =>
+    Object.fromEntries(Object.entries(entries).filter((entry) => !isLeftOut(entry)));
+  const { at, boots, workloads, loadBalancers, services, forecasts } = history;
+
+  return {
+    at,
+    boots: kept(boots),
+    workloads: { at: workloads.at, idle: kept(workloads.idle) },
+    loadBalancers: kept(loadBalancers),
+    services: kept(services),
+    forecasts: kept(forecasts),
+  };
+}

@@ -25,7 +25,7 @@ import { runVolumePod } from './volume-backups.ts';
 import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { otherUserOf } from './other-users.ts';
-import { isAuthorized } from './rbac.ts';
+import { denialText, isAuthorized } from './rbac.ts';
 import { exceedsDataLimit, readsUndecryptableSecret } from './secret-objects.ts';
 import { apiServices, endpointSlices } from './services.ts';
 import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
@@ -68,11 +68,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       : certificateUser(request.clientCertificate);
   if (user === undefined) return status(401, 'Unauthorized', 'Unauthorized');
   if (!isAuthorized(cluster.kubernetes.written, user, request.method, url.pathname))
-    return status(
-      403,
-      'Forbidden',
-      `${url.pathname} is forbidden: User "${user.name}" cannot ${request.method.toLowerCase()} resource`,
-    );
+    return status(403, 'Forbidden', denialText(user, request.method, url.pathname));
 
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');

@@ -40,6 +40,11 @@ export function isAuthorized(
   );
 }
 
+/** The real message has the same start as a refusal by admission. */
+export function denialText({ name }: ApiUser, method: string, path: string): string {
+  return `${path} is forbidden: User "${name}" cannot ${VERBS[method] ?? 'get'} resource`;
+}
+
 function rulesOf(stored: readonly Tree[], user: ApiUser, namespace: string | undefined): readonly unknown[] {
   const inScope = stored.filter(
     (object) => String(object['kind']).startsWith('Cluster') || textAt(object, 'metadata', 'namespace') === namespace,

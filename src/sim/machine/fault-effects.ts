@@ -1,11 +1,11 @@
 /** The effect of a fault on a machine itself. */
-import { assertNever } from '../../base/errors.ts';
 import type { MachineFault } from '../faults.ts';
 import { dropsWipedPartitions, parseTalosVersion, type TalosVersion } from '../versions.ts';
 import { recreateContainer } from './container.ts';
 import { corruptMember, resizeDatabase } from './etcd-quota.ts';
 import { powerOff, restartMachine, bootPrevious } from './power.ts';
 import { machineOf, updateMachine, updateRun, type Turn } from './turn.ts';
+import type { InjectedVital } from './vitals.ts';
 import { wipePartitions, wipeSystemDisk } from './wipe.ts';
 import { writeFileOn } from './written-files.ts';
 
@@ -29,17 +29,8 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       return updateMachine(turn, { areKeysUnavailable: true });
     case 'config-ignored':
       return updateMachine(turn, { ignoresConfig: true });
-    case 'kernel-log':
-    case 'pressure':
-    case 'mount':
-    case 'smart-fails':
-      return updateMachine(turn, {
-        vitalFaults: [...(machineOf(turn).vitalFaults ?? []), { ...fault, since: turn.now }],
-      });
     case 'images':
-      return updateMachine(turn, {
-        imageLoad: { unusedBytes: fault.unusedBytes ?? 0, pulling: fault.pulling, since: turn.now },
-      });
+      return loadImages(turn, fault);
     case 'image-missing':
       return updateMachine(turn, { missingImages: [...machineOf(turn).missingImages, fault.image] });
     case 'file':
@@ -71,8 +62,16 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
     case 'address':
       return changeAddress(turn, fault);
     default:
-      assertNever(fault);
+      return addVitalFault(turn, fault);
   }
+}
+
+function addVitalFault(turn: Turn, fault: InjectedVital): void {
+  updateMachine(turn, { vitalFaults: [...(machineOf(turn).vitalFaults ?? []), { ...fault, since: turn.now }] });
+}
+
+function loadImages(turn: Turn, { unusedBytes = 0, pulling }: Extract<MachineFault, { kind: 'images' }>): void {
+  updateMachine(turn, { imageLoad: { unusedBytes, pulling, since: turn.now } });
 }
 
 function heal(turn: Turn): void {

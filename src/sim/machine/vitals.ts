@@ -7,7 +7,9 @@ import { locationOf, volumeViews } from './volume-views.ts';
 
 type FaultOf<Kind> = Extract<MachineFault, { readonly kind: Kind }>;
 
-export type VitalFault = FaultOf<'kernel-log' | 'pressure' | 'mount' | 'smart-fails'> & { readonly since: number };
+export type InjectedVital = FaultOf<'kernel-log' | 'pressure' | 'mount' | 'smart-fails'>;
+
+export type VitalFault = InjectedVital & { readonly since: number };
 
 type SimulatedMount = Omit<FaultOf<'mount'>, 'kind' | 'growthPerMinute'>;
 
