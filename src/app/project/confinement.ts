@@ -55,7 +55,7 @@ function outsideRepositoryFinding(path: string): Finding {
   return {
     ...byRule('path-not-allowed'),
     message: `a file from Git refers to ${visibleText(path)}, which is outside the repository`,
-    hint: 'Move the file into the repository. Or use its absolute path, and start `ichor watch` with --allow-path FOLDER.',
+    hint: 'Move the file into the repository. Or use its absolute path, and start `ichor watch` with --allow-path DIR.',
   };
 }
 
@@ -100,7 +100,7 @@ function backupFinding(limits: Confinement, to: string | undefined): Finding | u
   return {
     ...byRule('path-not-allowed'),
     message: `\`backup.to\` is ${visibleText(to)}: backups in a checkout would be deleted with the next commit`,
-    hint: 'Use s3://BUCKET/PREFIX. Or use an absolute path, and start `ichor watch` with --allow-path FOLDER.',
+    hint: 'Use s3://BUCKET/PREFIX. Or use an absolute path, and start `ichor watch` with --allow-path DIR.',
   };
 }
 
