@@ -12,9 +12,10 @@ const schema = once(() => {
     boots: byName({
       id: z.string(),
       image: z.string(),
+      seenAt: time,
       /** A cordon or a run would explain a restart. */
       isExpected: z.boolean(),
-      restart: z.object({ at: time, notice: z.enum(['announced', 'none', 'unknown']) }).optional(),
+      restart: z.object({ at: time, after: time, notice: z.enum(['announced', 'none', 'unknown']) }).optional(),
     }),
     /** Every workload that existed at `at` and is not in `idle` had a ready pod. `readyAt` is the last poll in which one had, and `since` is absent while it wants no pods. */
     workloads: z.object({ at: time, idle: byName({ readyAt: time.optional(), since: time.optional() }) }),

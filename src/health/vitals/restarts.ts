@@ -31,16 +31,17 @@ function nextBoot(
     return before && { ...before, isExpected: before.isExpected || isExpected };
 
   const image = `${talos} ${schematic ?? before?.image.split(' ')[1] ?? ''}`;
-  if (before === undefined) return { id, image, isExpected };
+  if (before === undefined) return { id, image, seenAt: at, isExpected };
 
   if (before.id === id) {
     const isRecent = before.restart !== undefined && at - before.restart.at < REMEMBERED_MS;
-    return { id, image, isExpected, restart: isRecent ? before.restart : undefined };
+    return { id, image, seenAt: at, isExpected, restart: isRecent ? before.restart : undefined };
   }
 
   const isAnnounced = before.isExpected || isExpected || before.image !== image;
+  const notice = isAnnounced ? 'announced' : noticeOf(node.name, before.id);
 
-  return { id, image, isExpected, restart: { at, notice: isAnnounced ? 'announced' : noticeOf(node.name, before.id) } };
+  return { id, image, seenAt: at, isExpected, restart: { at, after: before.seenAt, notice } };
 }
 
 /** When the node came back from a crash, a reset or a power cut, and how that is known. */

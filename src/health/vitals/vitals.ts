@@ -69,7 +69,9 @@ export interface SmartStatus {
 }
 
 export interface Restart {
+  /** When the new boot was first seen, and when the previous one was last seen. */
   readonly at: number;
+  readonly after: number;
   /** `announced`: it came with a cordon, a shutdown sequence, a run or a new image. `unknown`: the watcher could have missed these. */
   readonly notice: 'announced' | 'none' | 'unknown';
 }

@@ -23,7 +23,8 @@ export const unexpectedReboot: Rule = {
       // Each restart is a fault of its own.
       subject: `boot ${node.facts.bootId?.slice(0, 8) ?? time}`,
       evidence: [`it came back at ${time}, and ${restart.sign}`],
-      since: restart.at,
+      // What changed while the node was away is not why it went down.
+      since: node.vitals?.restart?.after ?? restart.at,
     };
   }),
 };
