@@ -53,7 +53,11 @@ export async function readClusterVitals(
     accepts === undefined
       ? Promise.resolve(before.services)
       : Promise.all([list(SERVICES), workloads]).then(([all, behind]) =>
-          nextServiceStates(before.services, serviceTargets(all, behind, readyAddressIn(nodes)), { accepts, now }),
+          nextServiceStates(before.services, serviceTargets(all, behind, readyAddressIn(nodes)), {
+            services: all,
+            accepts,
+            now,
+          }),
         );
 
   const facts = await log.read({

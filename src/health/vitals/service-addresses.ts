@@ -67,7 +67,7 @@ export function serviceTargets(
   nodeAddress: string | undefined,
 ): readonly ServiceTarget[] {
   return services
-    .filter((service) => service.metadata.labels[SHOW_URL_LABEL] === 'true' && !isIdle(service, workloads))
+    .filter((service) => isLabelled(service) && !isIdle(service, workloads))
     .flatMap((service) => {
       const first = service.spec.ports.find(({ protocol }) => protocol === 'TCP');
       const [host, port] = isLoadBalancer(service)
@@ -76,6 +76,10 @@ export function serviceTargets(
 
       return host === undefined || port === undefined ? [] : { name: namespacedName(service), host, port };
     });
+}
+
+function isLabelled({ metadata }: Service): boolean {
+  return metadata.labels[SHOW_URL_LABEL] === 'true';
 }
 
 function isIdle({ metadata, spec }: Service, workloads: readonly WorkloadObject[]): boolean {
@@ -90,12 +94,26 @@ function isIdle({ metadata, spec }: Service, workloads: readonly WorkloadObject[
   return behind.length > 0 && behind.every((workload) => podCounts(workload).ready === 0);
 }
 
-/** An address that has never accepted a connection may be out of the watcher's reach, so it is not remembered. */
+interface Attempt {
+  readonly services: readonly Service[];
+  readonly accepts: (target: ServiceTarget) => Promise<boolean>;
+  readonly now: number;
+}
+
+/**
+ * An address that has never accepted a connection may be out of the watcher's reach, so it is not remembered. One that has is remembered while
+ * its Service is not among `targets`, since the update or reboot that took the pods away may also cut the Service off.
+ */
 export async function nextServiceStates(
   before: History['services'],
   targets: readonly ServiceTarget[],
-  { accepts, now }: { readonly accepts: (target: ServiceTarget) => Promise<boolean>; readonly now: number },
+  { services, accepts, now }: Attempt,
 ): Promise<History['services']> {
+  const labelled = new Set(services.filter(isLabelled).map(namespacedName));
+  const untried = Object.entries(before)
+    .filter(([name]) => labelled.has(name) && !targets.some((target) => target.name === name))
+    .map(([name, { address }]) => [name, { address }] as const);
+
   const entries = targets.map(async (target): Promise<readonly [string, History['services'][string]][]> => {
     const { name, host, port } = target;
     const address = `${isIPv6(host) ? `[${host}]` : host}:${port}`;
@@ -106,7 +124,7 @@ export async function nextServiceStates(
     return known?.address === address ? [[name, { address, silentSince: known.silentSince ?? now }]] : [];
   });
 
-  return Object.fromEntries((await Promise.all(entries)).flat());
+  return Object.fromEntries([...untried, ...(await Promise.all(entries)).flat()]);
 }
 
 export function silentServices(known: History['services']): readonly SilentService[] {

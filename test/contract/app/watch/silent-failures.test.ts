@@ -155,6 +155,28 @@ test('a restart of the watcher does not resolve a lost address, and a Service is
   );
 });
 
+test('a Service that an update has cut off is reported, although it had no pod in between', async () => {
+  const fleet = await oneNode();
+  const labels = { 'ichor.dev/show-url': 'true' };
+  put(fleet, '/api/v1/namespaces/default/services/web', {
+    metadata: { name: 'web', namespace: 'default', labels },
+    spec: { type: 'LoadBalancer', ports: [{ port: 80 }], selector: { app: 'web' } },
+    status: { loadBalancer: { ingress: [{ ip: '10.20.0.200' }] } },
+  });
+  putWeb(fleet);
+  OPEN_ADDRESSES.set(fleet, ['10.20.0.200']);
+  const watch = await watching(fleet);
+  await fleet.clock.until(() => watch.tries.length > 0);
+
+  putWeb(fleet, {}, 0);
+  OPEN_ADDRESSES.set(fleet, []);
+  await fleet.clock.pass(2 * MINUTE);
+  putWeb(fleet);
+  await fleet.clock.pass(5 * MINUTE);
+
+  expect(watch.firing()).toMatchObject([{ alert: 'ServiceUnreachable', subject: 'default/web' }]);
+});
+
 test("an error that only the doctor's rules find raises an alert once it is confirmed, without its log", async () => {
   const fleet = await oneNode();
   const watch = await watching(fleet);
