@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { NodeEvidence } from '../evidence.ts';
 import { SERVICES } from '../../kubernetes/kinds/services.ts';
 import { PODS } from '../../kubernetes/kinds/pods.ts';
 import { DEPLOYMENTS } from '../../kubernetes/kinds/workloads.ts';
@@ -8,6 +9,7 @@ import { NO_HISTORY, storedHistory } from './history.ts';
 import { kernelEventsIn, MAY_BE_EVENT, withDroppedEvents } from './kernel-events.ts';
 import { parseMountInfo, serverOf } from './mount-table.ts';
 import { nextLoadBalancers, serviceTargets, troubledLoadBalancers } from './service-addresses.ts';
+import { volumeUsageOf } from './volume-usage.ts';
 
 const MINUTE = 60_000;
 const GIB = 2 ** 30;
@@ -84,6 +86,24 @@ test.each([
   ['/dev/disk/by-path/ip-10.0.4.5:3260-iscsi', undefined],
 ])('the server of %s is %s', (source, server) => {
   expect(serverOf(source)).toBe(server);
+});
+
+test.each([
+  ['two PVCs with equal quotas', ['nas:/a', 9], ['nas:/b', 0], ['pvc-0', 'pvc-1']],
+  ['two directories of one export', ['nas:/a', 1], ['nas:/b', 1.001], ['pvc-0']],
+  ['one export that is measured twice while it fills', ['nas:/a', 2], ['nas:/a', 1], ['pvc-0']],
+  ['two disks', ['/dev/sdb', 1], ['/dev/sdc', 1], ['pvc-0', 'pvc-1']],
+] as const)('the usage of %s has one entry for each file system', (_, first, second, volumes) => {
+  const mounts = [first, second].map(([source, freeGib], index) => ({
+    source,
+    path: `/${index}`,
+    of: { podUid: UID, volume: `pvc-${index}` },
+    sizeBytes: 10 * GIB,
+    availableBytes: freeGib * GIB,
+  }));
+  const node = { name: 'w-1', vitals: { mounts } } as unknown as NodeEvidence;
+
+  expect(volumeUsageOf([node], {}).map(({ volume }) => volume)).toEqual(volumes);
 });
 
 test.each([

@@ -28,13 +28,32 @@ export function volumeUsageOf(
         const server = serverOf(source);
         const key = server === undefined ? `${node} ${source}` : `${server} ${sizeBytes}`;
 
-        return sizeBytes === 0 ? [] : { key, usage: { node, volume: nameOf(mount), sizeBytes, availableBytes } };
+        return sizeBytes === 0
+          ? []
+          : { key, source, usage: { node, volume: nameOf(mount), sizeBytes, availableBytes } };
       }),
     )
     // A path sorts before a PVC, so a local volume counts as the node's file system that holds it.
     .toSorted((left, right) => (left.usage.volume < right.usage.volume ? -1 : 1));
 
-  return [...Map.groupBy(all, ({ key }) => key).values()].flatMap(([first]) => first?.usage ?? []);
+  return [...Map.groupBy(all, ({ key }) => key).values()].flatMap((alike) =>
+    alike.filter((one) => alike.find((other) => isSameFileSystem(one, other)) === one).map(({ usage }) => usage),
+  );
+}
+
+interface Measured {
+  readonly source: string;
+  readonly usage: VolumeUsage;
+}
+
+/**
+ * For two mounts with the same server and size. Directories of one export have the same free space, apart from what was written between the
+ * measurements. Volumes with equal quotas, as on CephFS or ZFS, each have their own.
+ */
+function isSameFileSystem(one: Measured, other: Measured): boolean {
+  const difference = Math.abs(one.usage.availableBytes - other.usage.availableBytes);
+
+  return one.source === other.source || difference <= one.usage.sizeBytes / 100;
 }
 
 export function usedBytes({ sizeBytes, availableBytes }: VolumeUsage): number {
