@@ -55,6 +55,7 @@ export const VITAL_CASES: Readonly<Record<string, readonly Change[]>> = {
   'volume-filling': [
     vitals({ mounts: [mount('/dev/sdc', { availableBytes: GIB / 2 })] }),
     vitals({ mounts: [mount('/dev/sdc', { availableBytes: 2 * GIB })] }),
+    vitals({ mounts: [mount('/dev/sdc', { availableBytes: 0, isReadOnly: true })] }),
     vitals({ mounts: [mount('/dev/sdc', { sizeBytes: 0, availableBytes: 0 })] }),
     all(vitals({ mounts: [mount('/dev/sdc')] }), cluster({ volumeForecasts: { 'default/other': NOW } })),
   ],

@@ -3,6 +3,7 @@ import type { Mount } from '../../talos-api/port-node.ts';
 import type { VolumeMount } from './vitals.ts';
 
 const POD_VOLUME = /^\/var\/lib\/kubelet\/pods\/([^/]+)\/volumes\/kubernetes\.io~[^/]+\/([^/]+)(?:\/mount)?$/;
+const STAGING = '/var/lib/kubelet/plugins/';
 
 /** True for EPHEMERAL and the user volumes, the node's own file systems that can fill up. */
 export function isDataMount(path: string): boolean {
@@ -30,17 +31,33 @@ export function measuredVolumes(mounts: readonly Mount[]): readonly VolumeMount[
  * the file system have it, or `emergency_ro` since Linux 6.15.
  */
 export function parseMountInfo(text: string): readonly VolumeMount[] {
-  return text.split('\n').flatMap((line) => {
-    const [ofMount = '', ofFileSystem = ''] = line.split(' - ');
-    const [path = '', options = ''] = ofMount.split(' ').slice(4);
-    const [, source = '', superOptions = ''] = ofFileSystem.split(' ');
+  const rows = text.split('\n').map(rowOf);
+
+  // A driver stages a ReadOnlyMany volume read-only, even if the pod's bind mount of it is not.
+  const stagedReadOnly = new Set(
+    rows.filter(({ path, isWritable }) => path.startsWith(STAGING) && !isWritable).map(({ device }) => device),
+  );
+
+  return rows.flatMap(({ device, path, isWritable, source, superOptions }) => {
     const volume = volumeAt(source, path);
     if (volume === undefined) return [];
 
-    const isForced = /^rw\b/.test(options) && /(^|,)(ro|emergency_ro|shutdown)(,|$)/.test(superOptions);
+    const hasFailed = superOptions.includes('emergency_ro') || superOptions.includes('shutdown');
+    if (isWritable && hasFailed) return { ...volume, isForcedReadOnly: true };
+    if (!superOptions.includes('ro')) return volume;
 
-    return isForced ? { ...volume, isForcedReadOnly: true } : volume;
+    return isWritable && !stagedReadOnly.has(device)
+      ? { ...volume, isForcedReadOnly: true }
+      : { ...volume, isReadOnly: true };
   });
+}
+
+function rowOf(line: string) {
+  const [ofMount = '', ofFileSystem = ''] = line.split(' - ');
+  const [device = '', , path = '', options = ''] = ofMount.split(' ').slice(2);
+  const [, source = '', superOptions = ''] = ofFileSystem.split(' ');
+
+  return { device, path, isWritable: /^rw\b/.test(options), source, superOptions: superOptions.split(',') };
 }
 
 /** Leaves out what lives in memory or in a FUSE daemon, such as Secrets and object stores. */

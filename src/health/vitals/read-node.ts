@@ -101,11 +101,9 @@ async function readMounts(
 
   try {
     const mounts = await source.session.mounts({ ...source.options, timeoutMs: MOUNTS_TIMEOUT_MS });
-    const forced = new Set(listed?.flatMap(({ path, isForcedReadOnly }) => (isForcedReadOnly ? path : [])));
+    const byPath = new Map(listed?.map((one) => [one.path, one]));
 
-    return {
-      mounts: measuredVolumes(mounts).map((one) => (forced.has(one.path) ? { ...one, isForcedReadOnly: true } : one)),
-    };
+    return { mounts: measuredVolumes(mounts).map((one) => ({ ...byPath.get(one.path), ...one })) };
   } catch (reason) {
     if (!mayHang || !isTalosError(reason, 'deadline')) throw reason;
 

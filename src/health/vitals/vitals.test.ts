@@ -80,6 +80,23 @@ test.each([
 });
 
 test.each([
+  ['ro', 'ro', { isReadOnly: true }],
+  ['ro', 'ro,emergency_ro', { isForcedReadOnly: true }],
+  ['rw', 'ro', { isForcedReadOnly: true }],
+  ['rw', 'rw', {}],
+])('a volume that its driver has staged %s, on a file system that is %s, is %j', (staged, fileSystem, state) => {
+  const path = `/var/lib/kubelet/pods/${UID}/volumes/kubernetes.io~csi/pvc-1/mount`;
+  const lines = [
+    `90 30 251:0 / /var/lib/kubelet/plugins/kubernetes.io/csi/rbd/1a2b/globalmount ${staged},relatime - ext4 /dev/rbd0 ${fileSystem}`,
+    `91 30 251:0 / ${path} rw,relatime - ext4 /dev/rbd0 ${fileSystem}`,
+  ];
+
+  expect(parseMountInfo(lines.join('\n'))).toEqual([
+    { source: '/dev/rbd0', path, of: { podUid: UID, volume: 'pvc-1' }, ...state },
+  ]);
+});
+
+test.each([
   ['nas.lan:/data', 'nas.lan'],
   ['[fd00::1]:/data', 'fd00::1'],
   ['//nas/share', 'nas'],

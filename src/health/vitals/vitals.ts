@@ -50,6 +50,8 @@ export interface VolumeMount {
   /** Both are 0 if the file system answers with an error, and absent if it was not measured. */
   readonly sizeBytes?: number;
   readonly availableBytes?: number;
+  /** The file system was mounted read-only on purpose. */
+  readonly isReadOnly?: true;
   /** The kernel has made a file system read-only that was mounted for writing. */
   readonly isForcedReadOnly?: true;
   /** The SCSI disk has lost its iSCSI session. */

@@ -12,7 +12,7 @@ export interface VolumeUsage {
   readonly availableBytes: number;
 }
 
-/** One entry for each file system. The PVCs that share one, as on an NFS export, go by the first of their names. */
+/** One entry for each writable file system. The PVCs that share one, as on an NFS export, go by the first of their names. */
 export function volumeUsageOf(
   nodes: readonly NodeEvidence[],
   claimed: VitalFacts['claimedVolumes'],
@@ -24,13 +24,13 @@ export function volumeUsageOf(
     .filter(({ isContainer }) => !isContainer)
     .flatMap(({ name: node, vitals }) =>
       (vitals?.mounts ?? []).flatMap((mount) => {
-        const { source, sizeBytes = 0, availableBytes = 0 } = mount;
+        const { source, sizeBytes = 0, availableBytes = 0, isReadOnly } = mount;
+        if (sizeBytes === 0 || isReadOnly) return [];
+
         const server = serverOf(source);
         const key = server === undefined ? `${node} ${source}` : `${server} ${sizeBytes}`;
 
-        return sizeBytes === 0
-          ? []
-          : { key, source, usage: { node, volume: nameOf(mount), sizeBytes, availableBytes } };
+        return { key, source, usage: { node, volume: nameOf(mount), sizeBytes, availableBytes } };
       }),
     )
     // A path sorts before a PVC, so a local volume counts as the node's file system that holds it.
