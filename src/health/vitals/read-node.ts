@@ -96,7 +96,10 @@ async function readMounts(
 ): Promise<{ readonly mounts: readonly VolumeMount[] } & Pick<NodeVitals, 'hasHungMount'>> {
   const listed = await readText(source, '/proc/self/mountinfo').then(parseMountInfo, () => undefined);
   const known = listed ?? earlier?.vitals.mounts?.map(({ source: device, path, of }) => ({ source: device, path, of }));
-  const mayHang = known?.some((mount) => serverOf(mount.source) !== undefined) ?? true;
+
+  // Without the file, the mount that hangs may never have been seen.
+  const isUnseen = known === undefined || (listed === undefined && earlier?.vitals.hasHungMount === true);
+  const mayHang = isUnseen || known.some((mount) => serverOf(mount.source) !== undefined);
   if (isStillHung === true && mayHang) return { mounts: known ?? [], hasHungMount: true };
 
   try {
