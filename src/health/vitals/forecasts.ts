@@ -33,7 +33,7 @@ export class Forecaster {
       trends.set(key, trend);
 
       // A database that compacts itself grows steadily too, but only up to where it has been before.
-      const fullAt = trend.peak === sample ? forecastFullAt(trend.samples, volume.availableBytes) : undefined;
+      const fullAt = trend.peak === sample ? forecastFullAt(trend.samples, volume) : undefined;
       const standing = forecasts.get(key);
       const hasShrunk = standing !== undefined && sample.usedBytes < standing.usedBytes - volume.sizeBytes / 100;
       if (fullAt !== undefined) forecasts.set(key, { ...sample, fullAt });

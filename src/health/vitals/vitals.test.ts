@@ -146,6 +146,21 @@ test.each([
   expect(first === undefined ? undefined : Math.ceil(first / 3) * 3).toBe(expected);
 });
 
+test.each([
+  ['pulls images for six minutes', (minute: number) => Math.min(minute, 6) * 0.5, undefined],
+  ['fills within an hour', (minute: number) => minute * 0.5, 12],
+  ['fills within a quarter of an hour', (minute: number) => minute * 2, 3],
+])('EPHEMERAL on a node that %s gets a forecast in time, or none', (_, growthGib, expected) => {
+  const forecaster = new Forecaster();
+
+  const first = Array.from({ length: 60 }, (__, minute) => minute).find((minute) => {
+    const usage = { node: 'w-1', volume: '/var', sizeBytes: 40 * GIB, availableBytes: (30 - growthGib(minute)) * GIB };
+    return 'w-1:/var' in forecaster.next({}, [usage], NOW + minute * MINUTE);
+  });
+
+  expect(first).toBe(expected);
+});
+
 function service(
   addresses: readonly string[],
   { labels = {}, type = 'LoadBalancer', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {},

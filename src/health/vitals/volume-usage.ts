@@ -78,10 +78,14 @@ const MINUTE_MS = 60_000;
 
 /**
  * How long the growth must have been steady, and how far it is then extrapolated. A download of a few minutes says little about the next day,
- * so the horizon grows with the evidence.
+ * so the horizon grows with the evidence. EPHEMERAL grows for minutes whenever a node pulls images, as after a drain or when it joins.
  */
-const FORECASTS: readonly { readonly windowMs: number; readonly horizonMs: number }[] = [
-  { windowMs: 3 * MINUTE_MS, horizonMs: 2 * 60 * MINUTE_MS },
+const FORECASTS: readonly {
+  readonly windowMs: number;
+  readonly horizonMs: number;
+  readonly ephemeralHorizonMs?: number;
+}[] = [
+  { windowMs: 3 * MINUTE_MS, horizonMs: 2 * 60 * MINUTE_MS, ephemeralHorizonMs: 15 * MINUTE_MS },
   { windowMs: 12 * MINUTE_MS, horizonMs: 8 * 60 * MINUTE_MS },
   { windowMs: 36 * MINUTE_MS, horizonMs: 24 * 60 * MINUTE_MS },
 ];
@@ -90,12 +94,16 @@ const FORECASTS: readonly { readonly windowMs: number; readonly horizonMs: numbe
 export const SAMPLES_KEPT_MS = 60 * MINUTE_MS;
 
 /** When the volume will be full. Undefined unless that is within the horizon. `samples` are in order, and end with the present. */
-export function forecastFullAt(samples: readonly UsageSample[], availableBytes: number): number | undefined {
+export function forecastFullAt(
+  samples: readonly UsageSample[],
+  { volume, availableBytes }: VolumeUsage,
+): number | undefined {
   const now = samples.at(-1)?.at ?? 0;
 
-  for (const { windowMs, horizonMs } of FORECASTS) {
+  for (const { windowMs, horizonMs, ephemeralHorizonMs = horizonMs } of FORECASTS) {
     const rate = steadyRate(samples, windowMs);
-    if (rate > 0 && availableBytes / rate <= horizonMs) return now + availableBytes / rate;
+    const limitMs = volume === '/var' ? ephemeralHorizonMs : horizonMs;
+    if (rate > 0 && availableBytes / rate <= limitMs) return now + availableBytes / rate;
   }
 
   return undefined;
