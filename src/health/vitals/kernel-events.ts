@@ -40,6 +40,9 @@ export const MAY_BE_EVENT = /XFS|EXT4|BTRFS|journal|error|conn|session|nfs: |ink
 /** A dead disk logs an error for each request, so only the last ones of each kind and subject are kept. */
 const KEPT_ALIKE = 20;
 
+const RECENT_MS = 3_600_000;
+const KILLS: readonly KernelEventKind[] = ['talos-kill', 'kernel-kill', 'limit-kill'];
+
 export function kernelEventsIn(lines: readonly LogLine[]): readonly KernelEvent[] {
   return lastOfEach(lines.flatMap((line) => eventOf(line) ?? []));
 }
@@ -50,7 +53,12 @@ export function withDroppedEvents(
   earlier: readonly KernelEvent[],
   logStartsAt: number,
 ): readonly KernelEvent[] {
-  return lastOfEach([...earlier.filter(({ at }) => at < logStartsAt), ...events]);
+  const dropped = earlier.filter(({ at }) => at < logStartsAt);
+
+  // Each kill may be of another pod, so their number is limited by their age.
+  const needed = dropped.filter(({ at, kind }) => !KILLS.includes(kind) || logStartsAt - at < RECENT_MS);
+
+  return lastOfEach([...needed, ...events]);
 }
 
 function eventOf({ at, text: line }: LogLine): KernelEvent | undefined {
@@ -80,9 +88,9 @@ export function recentEventsOf(
   kinds: readonly KernelEventKind[],
   now: number,
 ): readonly KernelEvent[] {
-  return vitals?.kernel?.filter(({ kind, at }) => kinds.includes(kind) && now - at < 3_600_000) ?? [];
+  return vitals?.kernel?.filter(({ kind, at }) => kinds.includes(kind) && now - at < RECENT_MS) ?? [];
 }
 
 export function recentKillsOf(node: NodeEvidence, now: number): readonly KernelEvent[] {
-  return recentEventsOf(node, ['talos-kill', 'kernel-kill', 'limit-kill'], now);
+  return recentEventsOf(node, KILLS, now);
 }

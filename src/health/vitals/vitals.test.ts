@@ -66,6 +66,15 @@ test('an event outlives the ring buffer, and is not counted twice while the buff
   expect(withDroppedEvents([kept], [old, kept], 3)).toEqual([old, kept]);
 });
 
+test('the kills of ever new pods do not pile up', () => {
+  const kills = [600, 30].map(
+    (minutes) => ({ at: NOW - minutes * MINUTE, kind: 'limit-kill', subject: `${minutes}` }) as const,
+  );
+  const failure = { at: NOW - 600 * MINUTE, kind: 'fs-failed', subject: 'sdc' } as const;
+
+  expect(withDroppedEvents([], [failure, ...kills], NOW)).toEqual([failure, kills[1]]);
+});
+
 test.each([
   ['rw,relatime', 'ext4 /dev/sdc rw', [undefined]],
   ['rw,relatime', 'ext4 /dev/sdc ro,stripe=4', [true]],
