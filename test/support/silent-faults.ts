@@ -118,6 +118,16 @@ export const SILENT_FAULTS: readonly SilentFault[] = [
     source: 'nas:/data',
     state: 'hung',
   }),
+  {
+    name: 'an SMB server dies, on a node that also mounts from another server',
+    alert: 'VolumeDead',
+    says: /node-0: The volume from one of the servers files and nas hangs/,
+    prepare(fleet) {
+      database('//files/share')(fleet);
+      inject(fleet, { ...VOLUME, source: 'nas:/media', path: VOLUME.path.replace('pvc-1', 'pvc-2') });
+    },
+    cause: (fleet) => inject(fleet, { ...VOLUME, source: '//files/share', state: 'hung' }),
+  },
   deadVolume('an NFS export goes stale', 'nas:/data', /is refused by its server nas/, {
     ...VOLUME,
     source: 'nas:/data',

@@ -37,7 +37,7 @@ export const networkVolumeDead = defineRule({
   },
   find: (evidence) =>
     evidence.nodes.filter(isUp).flatMap((node) => {
-      const all = [...mountedVolumes(node, evidence), ...unlistedVolumes(node, evidence)];
+      const all = [...mountedVolumes(node, evidence), ...unlistedVolumes(node, evidence), ...unnamedVolumes(node)];
 
       // The volume of a pod that is stopping may be detached already.
       const inUse = all.filter(({ pod }) => pod?.isActive !== false);
@@ -77,6 +77,17 @@ function unlistedVolumes(node: NodeEvidence, { claimedVolumes, affectedPods }: S
 
     return uses.length > 0 ? uses : [{ ...fault, title: `NFS volume from ${server}`, pod: undefined }];
   });
+}
+
+/** Ichor knows the kernel's words only for a silent NFS server. If an SMB or CephFS mount hangs beside others, it can only list the servers. */
+function unnamedVolumes(node: NodeEvidence): readonly DeadVolume[] {
+  const { hasHungMount, mounts = [] } = node.vitals ?? {};
+  const servers = [...new Set(mounts.flatMap(({ source }) => serverOf(source) ?? []))].toSorted();
+  if (hasHungMount !== true || servers.length < 2 || silentServersOf(node).size > 0) return [];
+
+  const title = `volume from one of the servers ${joinWithAnd(servers)}`;
+
+  return [{ title, state: 'hangs', mayRecover: true, pod: undefined }];
 }
 
 function detectionOf(title: string, uses: readonly DeadVolume[], node: NodeEvidence, { sources }: Seen): Detection {
