@@ -69,6 +69,9 @@ export function serviceTargets(
   return services
     .filter((service) => isLabelled(service) && !isIdle(service, workloads))
     .flatMap((service) => {
+      // Such a NodePort answers only on the nodes that have its pods, and those change.
+      if (!isLoadBalancer(service) && service.spec.externalTrafficPolicy === 'Local') return [];
+
       const first = service.spec.ports.find(({ protocol }) => protocol === 'TCP');
       const [host, port] = isLoadBalancer(service)
         ? [addressesOf(service)[0], first?.port]

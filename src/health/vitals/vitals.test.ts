@@ -172,7 +172,7 @@ test.each([
 
 function service(
   addresses: readonly string[],
-  { labels = {}, type = 'LoadBalancer', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {},
+  { labels = {}, type = 'LoadBalancer', policy = 'Cluster', ports = [{ port: 80, nodePort: 30_080 }] as object[] } = {},
 ) {
   const status = { loadBalancer: { ingress: addresses.map((ip) => ({ ip })) } };
   const metadata = { namespace: 'default', name: 'web', labels };
@@ -181,7 +181,7 @@ function service(
     apiVersion: 'v1',
     kind: 'Service',
     metadata,
-    spec: { type, ports, selector: { app: 'web' } },
+    spec: { type, ports, externalTrafficPolicy: policy, selector: { app: 'web' } },
     status,
   });
 }
@@ -229,6 +229,7 @@ test.each([
   ['an unlabelled Service', service(['a']), 1, []],
   ['a labelled LoadBalancer', service(['a'], { labels: SHOWN }), 1, ['a:80']],
   ['a labelled NodePort', service([], { labels: SHOWN, type: 'NodePort' }), 1, ['node:30080']],
+  ['a NodePort for local pods', service([], { labels: SHOWN, type: 'NodePort', policy: 'Local' }), 1, []],
   ['one that has only UDP', service(['a'], { labels: SHOWN, ports: [{ port: 53, protocol: 'UDP' }] }), 1, []],
   ['one that is scaled to zero', service(['a'], { labels: SHOWN }), 0, []],
 ])('%s is contacted only at a TCP port, and only with the label', (_, object, ready, targets) => {

@@ -24,6 +24,7 @@ export const SERVICES = defineKind('v1', 'services', () => ({
     clusterIP: text,
     clusterIPs: texts,
     selector: textMap,
+    externalTrafficPolicy: text,
     loadBalancerIP: optionalText,
     loadBalancerClass: optionalText,
     ports: list({
