@@ -54,7 +54,7 @@ export function benchDaily(): Promise<readonly BenchResult[]> {
   });
 }
 
-/** Counts the second poll, since the first also connects. */
+/** Counts the third poll, since the first also connects, and the second also runs the doctor's rules. */
 async function requestsOfPoll(program: Program, cwd: string, simulation: Simulation): Promise<number> {
   const child = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...program, ...WATCH], {
     cwd,
@@ -77,6 +77,8 @@ async function requestsOfPoll(program: Program, cwd: string, simulation: Simulat
 
   try {
     await endOfPoll();
+    await endOfPoll();
+
     return (await requestsDuring(simulation, endOfPoll)).length;
   } finally {
     child.kill();
