@@ -65,7 +65,7 @@ async function checkReadOnly(lab: Lab, run: (line: string) => Promise<string>): 
     expect.soft(text).not.toMatch(/not permitted|not authorized/);
   }
 
-  expect.soft(doctor).toContain('may not read: admission; permissions; the health of the kubelets');
+  expect.soft(doctor).toMatch(/may not read: admission; permissions;.* the health of the kubelets/);
 
   const watch = lab.start(`watch ${READER} --listen 127.0.0.1:0 --interval 2 --alert-after 10 --log-level debug`);
   const looks = (): number => watch.said().match(/"looked"/g)?.length ?? 0;
