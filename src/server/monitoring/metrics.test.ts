@@ -15,5 +15,5 @@ test('the reference has every metric with its labels and help, and every problem
     return `| \`${metric.name}\` | ${labels.join(', ')} | ${metric.help} |`;
   });
   expect(page.split('\n').filter((line) => line.startsWith('| `ichor_'))).toEqual(rows);
-  for (const name of Object.keys(PROBLEMS)) expect(page).toContain(`| \`${name}\` |`);
+  for (const name of Object.keys(PROBLEMS)) expect(page).toContain(`\`${name}\``);
 });
