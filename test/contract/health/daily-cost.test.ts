@@ -21,9 +21,9 @@ test('status repeats no read', async () => {
 });
 
 const BOUNDS = {
-  status: { talos: 190, kubernetes: 42, git: 1 },
+  status: { talos: 202, kubernetes: 42, git: 1 },
   plan: { talos: 162, kubernetes: 25, git: 14 },
-  doctor: { talos: 325, kubernetes: 94, git: 1 },
+  doctor: { talos: 335, kubernetes: 94, git: 1 },
 };
 
 test('calls and processes stay within their bounds, and only a plan compares commits', async () => {

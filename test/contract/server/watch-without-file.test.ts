@@ -76,7 +76,11 @@ test.each([ADMIN, READER])('with %s, a healthy cluster raises no alert, and a de
   simulation.power('m4', 'on');
   await told('resolved');
 
-  expect(receiver.told()).toEqual(['firing', 'resolved'].map((state) => `${state} ${summary.name} NodeDown ${worker}`));
+  expect(receiver.told()).toEqual([
+    `firing ${summary.name} NodeDown ${worker}`,
+    `firing ${summary.name} UnexpectedReboot ${worker}`,
+    `resolved ${summary.name} NodeDown ${worker}`,
+  ]);
   expect(receiver.requests[0]?.body).not.toMatch(/--file| -f /);
   expect(await watching.stop()).toBe(0);
 });
