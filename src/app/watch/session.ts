@@ -113,10 +113,12 @@ export class WatchSession {
     signal: AbortSignal,
   ): Promise<readonly string[]> {
     const { shutdowns } = this.#memory;
+    const { history } = await this.#memory.vitals();
 
     for (const seen of observation.nodes) {
       const session = seen.reached.kind === 'secure' ? await sessions.talos(seen.node, signal, true) : undefined;
-      if (session !== undefined) shutdowns.follow(seen, session);
+      const boot = history.boots[seen.node];
+      if (session !== undefined && boot !== undefined) shutdowns.follow(seen, boot.id, session);
     }
 
     return shutdowns.rebooting();

@@ -59,10 +59,7 @@ export class ShutdownListener {
   }
 
   /** Call this after each poll, for each node that answers. */
-  follow({ node, facts }: NodeObservation, session: TalosNodeSession): void {
-    const bootId = valueOf(facts.bootId);
-    if (bootId === undefined) return;
-
+  follow({ node, facts }: NodeObservation, bootId: string, session: TalosNodeSession): void {
     const before = this.#boots.get(node);
     if (before?.bootId !== bootId || before.session !== session) {
       before?.stop.abort();

@@ -1,5 +1,6 @@
 /** Notices that a node has restarted, and whether anything announced it. Pure. */
 import type { Evidence, NodeEvidence } from '../evidence.ts';
+import { isNewer } from '../newer-versions.ts';
 import { REMEMBERED_MS, type History } from './history.ts';
 import type { Restart } from './vitals.ts';
 
@@ -7,6 +8,17 @@ import type { Restart } from './vitals.ts';
 export type NoticeOf = (node: string, bootId: string) => Restart['notice'];
 
 type Boot = History['boots'][string];
+
+/**
+ * Before Talos 1.14, the boot id is in a file that only `os:admin` may read. The Node has it too, once the kubelet has started. An id that is
+ * only unread for a moment is never replaced, since that of a container has another form.
+ */
+function bootIdOf(
+  { bootId, talos = '', kubernetesNode }: NodeEvidence['facts'],
+  isReader: boolean,
+): string | undefined {
+  return bootId ?? (isReader && isNewer('v1.14.0', talos) ? kubernetesNode?.bootId : undefined);
+}
 
 export function nextBoots(before: History['boots'], evidence: Evidence, noticeOf: NoticeOf): History['boots'] {
   const entries = evidence.nodes.flatMap((node) => {
@@ -21,10 +33,11 @@ export function nextBoots(before: History['boots'], evidence: Evidence, noticeOf
 function nextBoot(
   before: Boot | undefined,
   node: NodeEvidence,
-  { at, run }: Evidence,
+  { at, run, isTalosReader }: Evidence,
   noticeOf: NoticeOf,
 ): Boot | undefined {
-  const { bootId: id, talos, schematic, kubernetesNode } = node.facts;
+  const { talos, schematic, kubernetesNode } = node.facts;
+  const id = bootIdOf(node.facts, isTalosReader === true);
   const isInRun = run !== undefined && (run.nodes === 'any' || run.nodes.includes(node.name));
   const isExpected = isInRun || kubernetesNode?.schedulable === false || node.reached.kind === 'maintenance';
   if (id === undefined || talos === undefined)

@@ -59,7 +59,7 @@ export class VitalsReader {
     if (isSampling) this.#sampledAt = stamp;
 
     const boots = nextBoots(this.#history.boots, basics, noticeOf);
-    await this.#sampleNodes(basics.nodes, { ...source, log, stamp, isSampling });
+    await this.#sampleNodes(basics.nodes, { ...source, log, stamp, isSampling, boots });
     const nodes = basics.nodes.map((node) => withSample(node, this.#samples.get(node.name), boots[node.name]));
 
     const server = basics.kubernetes && sessions.kubernetes()?.objects;
@@ -103,7 +103,7 @@ export class VitalsReader {
     const entries = await pLimit(PARALLEL).map(nodes, async (node) => {
       const kept = this.#samples.get(node.name);
       const sample = isUp(node)
-        ? await nextSample(node, kept?.bootId === node.facts.bootId ? kept : undefined, sampling)
+        ? await nextSample(node, kept?.bootId === sampling.boots[node.name]?.id ? kept : undefined, sampling)
         : kept;
 
       return sample === undefined ? [] : [[node.name, sample] as const];
@@ -117,12 +117,13 @@ interface Sampling extends VitalsSource {
   readonly log: UnreadLog;
   readonly stamp: Stamp;
   readonly isSampling: boolean;
+  readonly boots: History['boots'];
 }
 
 async function nextSample(
   node: NodeEvidence,
   earlier: KeptSample | undefined,
-  { sessions, signal, log, stamp, isSampling }: Sampling,
+  { sessions, signal, log, stamp, isSampling, boots }: Sampling,
 ): Promise<KeptSample | undefined> {
   if (earlier !== undefined && !isSampling) return earlier;
 
@@ -137,7 +138,7 @@ async function nextSample(
 
   return {
     ...sample,
-    bootId: node.facts.bootId,
+    bootId: boots[node.name]?.id,
     kernelReadAt: skipsKernel ? earlier.kernelReadAt : stamp,
     hang: nextHang(earlier, sample, stamp.at),
   };
