@@ -1,6 +1,7 @@
 /** Reads one node's vitals over the Talos API. A reading that fails is left out, with its reason. */
 import * as z from 'zod';
 import { messageOf } from '../../base/errors.ts';
+import { unlessNotPermitted } from '../../base/not-permitted.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { defineKind, flag, readAll, text } from '../../talos-api/resources/kind.ts';
 import { isNewer } from '../newer-versions.ts';
@@ -58,7 +59,8 @@ export async function sampleNode(node: NodeEvidence, source: NodeReading, reques
   if (table?.hasHungMount === true) unread.mounts = 'the volumes cannot be measured while a mount hangs';
   if (smart?.length === 0) unread.smart = NO_SMART;
 
-  const mounts = table && (await withDisconnections(table.mounts, node, log?.events ?? [], source));
+  const checked = table && (await attempt('mounts', withDisconnections(table.mounts, node, log?.events ?? [], source)));
+  const mounts = checked ?? table?.mounts;
 
   return {
     vitals: { kernel: log?.events, ...table, mounts, pressure, smart, unread },
@@ -94,7 +96,7 @@ async function readMounts(
   source: NodeReading,
   { earlier, isStillHung }: SampleRequest,
 ): Promise<{ readonly mounts: readonly VolumeMount[] } & Pick<NodeVitals, 'hasHungMount'>> {
-  const listed = await readText(source, '/proc/self/mountinfo').then(parseMountInfo, () => undefined);
+  const listed = await readText(source, '/proc/self/mountinfo').then(parseMountInfo, unlessNotPermitted);
   const known = listed ?? earlier?.vitals.mounts?.map(({ source: device, path, of }) => ({ source: device, path, of }));
 
   // Without the file, the mount that hangs may never have been seen.
@@ -115,22 +117,29 @@ async function readMounts(
 }
 
 /** An idle pod causes no I/O error, and the kernel does not log that a session is back. So the disks are asked for their state. */
-function withDisconnections(
+async function withDisconnections(
   mounts: readonly VolumeMount[],
   node: NodeEvidence,
   events: readonly KernelEvent[],
   source: NodeReading,
-): Promise<readonly VolumeMount[]> | readonly VolumeMount[] {
+): Promise<readonly VolumeMount[]> {
   if (!events.some(({ kind }) => kind === 'iscsi-lost')) return mounts;
 
   const checked = mounts.map(async (mount): Promise<VolumeMount> => {
     const disk = mount.of && /^sd[a-z]+/.exec(deviceOf(mount, node) ?? '')?.[0];
-    const state = disk && (await readText(source, `/sys/block/${disk}/device/state`).catch(() => ''));
+    const state = disk && (await readDiskState(source, disk));
 
     return /blocked|offline/.test(state ?? '') ? { ...mount, isDisconnected: true } : mount;
   });
 
   return Promise.all(checked);
+}
+
+/** A disk that has left the node has no state, and a reader may not ask. The kernel's log shows the errors in both cases. */
+function readDiskState(source: NodeReading, disk: string): Promise<string | undefined> {
+  return readText(source, `/sys/block/${disk}/device/state`).catch((reason: unknown) =>
+    isTalosError(reason, 'not-found') ? undefined : unlessNotPermitted(reason),
+  );
 }
 
 /** Takes the lines `some`. The lines `full` stay low on a busy node, however long its tasks wait. */
