@@ -16,6 +16,9 @@ export interface DeadMount {
 /** I/O errors that have not stopped the file system count as over after this long. */
 const RECENT_MS = 5 * 60_000;
 
+const NO_WRITES = 'takes no more writes after I/O errors';
+const MAYBE_NO_WRITES = `may be the Longhorn volume on its node that ${NO_WRITES}`;
+
 export function deadMountsOf(node: NodeEvidence, now: number): readonly DeadMount[] {
   const mounts = node.vitals?.mounts ?? [];
 
@@ -76,8 +79,9 @@ function blockFault(mount: VolumeMount, node: NodeEvidence, now: number): Fault 
   const since = events[0]?.at;
 
   if (mount.sizeBytes === 0) return { state: 'answers every request with an error', mayRecover: false, since };
-  if (mount.isForcedReadOnly || events.some(({ kind }) => kind === 'fs-failed'))
-    return { state: 'takes no more writes after I/O errors', mayRecover: false, since };
+  if (mount.isForcedReadOnly) return { state: NO_WRITES, mayRecover: false, since };
+  if (events.some(({ kind }) => kind === 'fs-failed'))
+    return { state: isInDoubt(mount, node) ? MAYBE_NO_WRITES : NO_WRITES, mayRecover: false, since };
 
   if (mount.isDisconnected) {
     const lost = node.vitals?.kernel?.findLast(({ kind }) => kind === 'iscsi-lost');
@@ -91,7 +95,7 @@ function blockFault(mount: VolumeMount, node: NodeEvidence, now: number): Fault 
 
 /** The kernel gives the name of a detached disk to the next one, so only the errors since the last mount count. */
 function eventsSinceMount(mount: VolumeMount, node: NodeEvidence): readonly KernelEvent[] {
-  const device = deviceOf(mount, node) ?? vanishedDeviceOf(mount, node);
+  const device = lacksDisk(mount, node) ? vanishedDevicesOf(node)[0] : deviceOf(mount, node);
   const events = node.vitals?.kernel?.filter(({ subject }) => subject === device) ?? [];
 
   return events
@@ -99,15 +103,26 @@ function eventsSinceMount(mount: VolumeMount, node: NodeEvidence): readonly Kern
     .filter(({ kind }) => kind === 'io-error' || kind === 'fs-failed');
 }
 
-/** A Longhorn disk leaves the node with its engine, and its links with it. That leaves a file system that has failed on an unlisted device. */
-function vanishedDeviceOf({ source }: VolumeMount, node: NodeEvidence): string | undefined {
-  const { disks } = node.facts;
-  if (!source.startsWith('/dev/longhorn/') || disks === undefined) return undefined;
+/** A Longhorn disk leaves the node with its engine, and its links with it. */
+function lacksDisk(mount: VolumeMount, node: NodeEvidence): boolean {
+  return mount.source.startsWith('/dev/longhorn/') && deviceOf(mount, node) === undefined;
+}
 
-  const states = node.vitals?.kernel?.filter(({ kind }) => kind === 'fs-failed' || kind === 'fs-mounted') ?? [];
+/** The devices whose file systems have failed and are still mounted, and which the node no longer lists. */
+function vanishedDevicesOf({ facts: { disks }, vitals }: NodeEvidence): readonly string[] {
+  if (disks === undefined) return [];
+
+  const states = vitals?.kernel?.filter(({ kind }) => kind === 'fs-failed' || kind === 'fs-mounted') ?? [];
   const last = new Map(states.map(({ subject, kind }) => [subject, kind]));
 
-  return [...last].find(
-    ([device, kind]) => kind === 'fs-failed' && !disks.some(({ name }) => device.startsWith(name)),
-  )?.[0];
+  return [...last].flatMap(([device, kind]) =>
+    kind === 'fs-failed' && !disks.some(({ name }) => device.startsWith(name)) ? device : [],
+  );
+}
+
+/** If more volumes lack a disk than devices have vanished, nothing tells which of them have failed. */
+function isInDoubt(mount: VolumeMount, node: NodeEvidence): boolean {
+  const candidates = new Set(node.vitals?.mounts?.flatMap((one) => (lacksDisk(one, node) ? one.source : [])));
+
+  return candidates.has(mount.source) && candidates.size > vanishedDevicesOf(node).length;
 }

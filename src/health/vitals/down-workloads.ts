@@ -15,13 +15,42 @@ const SETTLED_MS = 15_000;
 /** A container that has restarted this often has been backing off for about three minutes. */
 const CRASHES = 5;
 
+/** A pod that keeps crashing counts as ready once it has stayed ready for this long. */
+const STEADY_MS = 60_000;
+
+type ListPods = (namespace: string) => Promise<readonly Pod[]>;
+
+/**
+ * The workloads that are down, and have a ready pod only for the moment between two crashes. One that is not down yet gets the benefit of
+ * the doubt, since a pod's restarts may be months old.
+ */
+export async function findBrieflyReady(
+  before: History['workloads'],
+  workloads: readonly WorkloadObject[],
+  now: number,
+  listPods: ListPods,
+): Promise<readonly WorkloadObject[]> {
+  const found = workloads
+    .filter((workload) => podCounts(workload).ready > 0)
+    .filter((workload) => before.at - (before.idle[keyOf(workload)]?.since ?? now) >= DOWN_AFTER_MS)
+    .map(async (workload) => {
+      const pods = await activePodsOf(workload, listPods);
+      const ready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
+
+      return ready.every((pod) => isBetweenCrashes(pod, now)) ? [workload] : [];
+    });
+
+  return (await Promise.all(found)).flat();
+}
+
 export function nextIdleWorkloads(
   before: History['workloads'],
   workloads: readonly WorkloadObject[],
   now: number,
+  brieflyReady: readonly WorkloadObject[] = [],
 ): History['workloads'] {
   const entries = workloads
-    .filter((workload) => podCounts(workload).ready === 0)
+    .filter((workload) => podCounts(workload).ready === 0 || brieflyReady.includes(workload))
     .map((workload) => {
       const existed = workload.metadata.creationTimestamp < before.at - SETTLED_MS;
       const known = before.idle[keyOf(workload)];
@@ -38,16 +67,15 @@ export function nextIdleWorkloads(
 export async function findDownWorkloads(
   workloads: readonly WorkloadObject[],
   { at: now, idle }: History['workloads'],
-  listPods: (namespace: string) => Promise<readonly Pod[]>,
+  listPods: ListPods,
 ): Promise<readonly DownWorkload[]> {
   const found = workloads.map(async (workload): Promise<readonly DownWorkload[]> => {
-    const { kind, metadata, spec } = workload;
+    const { kind, metadata } = workload;
     const { readyAt, since: seenSince } = idle[keyOf(workload)] ?? {};
     if (seenSince === undefined || isBeingDeleted(workload) || now - metadata.creationTimestamp < DOWN_AFTER_MS)
       return [];
 
-    const all = await listPods(metadata.namespace ?? '');
-    const pods = all.filter((pod) => isActive(pod) && selects(spec.selector, pod));
+    const pods = await activePodsOf(workload, listPods);
     const since = Math.max(readyAt ?? 0, Math.min(seenSince, unreadySince(workload, pods) || now));
     if (now - since < DOWN_AFTER_MS || (readyAt === undefined && !showsPastReadiness(workload, pods))) return [];
 
@@ -55,6 +83,19 @@ export async function findDownWorkloads(
   });
 
   return (await Promise.all(found)).flat();
+}
+
+async function activePodsOf({ metadata, spec }: WorkloadObject, listPods: ListPods): Promise<readonly Pod[]> {
+  const all = await listPods(metadata.namespace ?? '');
+
+  return all.filter((pod) => isActive(pod) && selects(spec.selector, pod));
+}
+
+function isBetweenCrashes(pod: Pod, now: number): boolean {
+  const ready = conditionOf(pod, 'Ready');
+  const hasCrashedOften = pod.status.containerStatuses.some(({ restartCount }) => restartCount >= CRASHES);
+
+  return hasCrashedOften && ready?.status === 'True' && now - ready.lastTransitionTime < STEADY_MS;
 }
 
 /** A workload that is deleted and created again starts afresh. */
@@ -103,7 +144,9 @@ function showsPastReadiness(workload: WorkloadObject, pods: readonly Pod[]): boo
 }
 
 function stateOf(pod: Pod, now: number): DownWorkload['pods'][number] {
-  const reason = toTroubledPod(pod, [], now)?.reason ?? pod.status.phase;
+  const reason = isBetweenCrashes(pod, now)
+    ? 'CrashLoopBackOff'
+    : (toTroubledPod(pod, [], now)?.reason ?? pod.status.phase);
 
   return { name: namespacedName(pod), node: pod.spec.nodeName, reason: reason === 'Running' ? 'not ready' : reason };
 }

@@ -10,7 +10,7 @@ import type { NodeEvidence } from '../evidence.ts';
 import type { UnreadLog } from '../gather/unread-log.ts';
 import { nodeObjectOf } from '../search.ts';
 import { deadMountsOf } from './dead-volumes.ts';
-import { findDownWorkloads, nextIdleWorkloads } from './down-workloads.ts';
+import { findBrieflyReady, findDownWorkloads, nextIdleWorkloads } from './down-workloads.ts';
 import type { History } from './history.ts';
 import { recentKillsOf } from './kernel-events.ts';
 import {
@@ -47,7 +47,10 @@ export async function readClusterVitals(
     podLists.getOrInsertComputed(JSON.stringify(selector), () => listKind(server, PODS, { signal }, selector));
 
   const workloads = Promise.all([list(DEPLOYMENTS), list(STATEFUL_SETS)]).then((lists) => lists.flat());
-  const idle = workloads.then((all) => nextIdleWorkloads(before.workloads, all, now));
+  const podsIn = (namespace: string) => listPods({ namespace });
+  const idle = workloads.then(async (all) =>
+    nextIdleWorkloads(before.workloads, all, now, await findBrieflyReady(before.workloads, all, now, podsIn)),
+  );
   const balancers = list(SERVICES).then((all) => nextLoadBalancers(before.loadBalancers, all, now));
   const services =
     accepts === undefined
@@ -63,9 +66,7 @@ export async function readClusterVitals(
   const facts = await log.read({
     claimedVolumes: readClaimedVolumes(nodes, list),
     affectedPods: readAffectedPods(source, listPods),
-    downWorkloads: Promise.all([workloads, idle]).then(([all, known]) =>
-      findDownWorkloads(all, known, (namespace) => listPods({ namespace })),
-    ),
+    downWorkloads: Promise.all([workloads, idle]).then(([all, known]) => findDownWorkloads(all, known, podsIn)),
     loadBalancers: balancers.then((known) => troubledLoadBalancers(known, now)),
     silentServices: services.then(silentServices),
   });

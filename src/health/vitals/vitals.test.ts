@@ -3,7 +3,8 @@ import type { NodeEvidence } from '../evidence.ts';
 import { SERVICES } from '../../kubernetes/kinds/services.ts';
 import { PODS } from '../../kubernetes/kinds/pods.ts';
 import { DEPLOYMENTS } from '../../kubernetes/kinds/workloads.ts';
-import { findDownWorkloads, nextIdleWorkloads } from './down-workloads.ts';
+import { deadMountsOf } from './dead-volumes.ts';
+import { findBrieflyReady, findDownWorkloads, nextIdleWorkloads } from './down-workloads.ts';
 import { Forecaster } from './forecasts.ts';
 import { NO_HISTORY, storedHistory } from './history.ts';
 import { kernelEventsIn, MAY_BE_EVENT, withDroppedEvents } from './kernel-events.ts';
@@ -294,6 +295,46 @@ test('a pod that keeps crashing has not been down since before the watcher last 
 
   expect(await findDownWorkloads(down, known, async () => [pod])).toMatchObject([{ since: NOW - 5 * MINUTE }]);
 });
+
+test.each([
+  ['is between two crashes', { downMinutes: 10, restartCount: 6, readyMinutes: 0.2 }, true],
+  ['has stayed ready after its crashes', { downMinutes: 10, restartCount: 6, readyMinutes: 2 }, false],
+  ['is new', { downMinutes: 10, restartCount: 0, readyMinutes: 0.2 }, false],
+  ['is back before it counted as down', { downMinutes: 3, restartCount: 6, readyMinutes: 0.2 }, false],
+])('a Deployment whose ready pod %s stays down only while that pod keeps crashing', async (_, state, isDown) => {
+  const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: ago(state.readyMinutes) }];
+  const status = { phase: 'Running', conditions, containerStatuses: [{ restartCount: state.restartCount }] };
+  const metadata = { name: 'web-1', labels: { app: 'web' } };
+  const listPods = async () => [PODS.parse({ apiVersion: 'v1', kind: 'Pod', metadata, status })];
+  const [down, up] = [[deployment({})], [deployment(UP)]];
+
+  const lostAt = NOW - state.downMinutes * MINUTE;
+  const lost = nextIdleWorkloads({ at: lostAt - MINUTE, idle: {} }, down, lostAt);
+  const before = nextIdleWorkloads(lost, down, NOW - MINUTE / 2);
+  const known = nextIdleWorkloads(before, up, NOW, await findBrieflyReady(before, up, NOW, listPods));
+
+  expect(await findDownWorkloads(up, known, listPods)).toMatchObject(
+    isDown ? [{ pods: [{ reason: 'CrashLoopBackOff' }] }] : [],
+  );
+});
+
+test.each([
+  [1, 1, /^takes no more writes/],
+  [2, 2, /^takes no more writes/],
+  [2, 1, /^may be the Longhorn volume/],
+])(
+  '%i Longhorn volumes without a disk are blamed for %i failed devices only as far as is known',
+  (count, failed, state) => {
+    const mounts = Array.from({ length: count }, (_, index) => ({
+      source: `/dev/longhorn/pvc-${index}`,
+      of: { podUid: UID, volume: `pvc-${index}` },
+    }));
+    const kernel = ['sdf', 'sdg'].slice(0, failed).map((subject) => ({ at: NOW, kind: 'fs-failed', subject }));
+    const node = { facts: { disks: [{ name: 'sda' }] }, vitals: { mounts, kernel } } as unknown as NodeEvidence;
+
+    expect(deadMountsOf(node, NOW)).toMatchObject(mounts.map(() => ({ state: expect.stringMatching(state) })));
+  },
+);
 
 test.each([
   ['is an hour old', { ...NO_HISTORY, at: NOW - 60 * MINUTE }, true],

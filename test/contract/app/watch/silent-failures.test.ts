@@ -117,6 +117,16 @@ test('a hung mount is measured less and less often, since each try blocks a thre
   expect(calls()).toBeLessThanOrEqual(6);
 });
 
+test.each(['/var', '/var/mnt/data'])('%s raises one alert when it is nearly full', async (path) => {
+  const fleet = await oneNode();
+  const watch = await watching(fleet);
+
+  inject(fleet, { kind: 'mount', source: '/dev/sdc', path, sizeBytes: 1e11, usedBytes: 87e9 });
+  await fleet.clock.pass(15 * MINUTE);
+
+  expect(watch.firing()).toMatchObject([{ alert: 'VolumeFilling', subject: path }]);
+});
+
 test('a mount that hangs does not resolve the alert of a full volume, which cannot be measured meanwhile', async () => {
   const fleet = await oneNode();
   const volumes = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi';
