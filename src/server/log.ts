@@ -72,8 +72,18 @@ function logGaps(log: Log, { name: cluster, poll }: StateEvent['state'], logged:
 
 function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | undefined): void {
   const { name: cluster, file, revision, spec, fileError, error, poll, isMine } = state;
-  const nodes = spec?.nodes.map(({ name }) => name).join(', ');
-  if (spec?.running !== undefined && nodes !== before?.spec?.nodes.map(({ name }) => name).join(', '))
+  const nodes = spec?.nodes
+    .map(({ name }) => name)
+    .toSorted()
+    .join(', ');
+  if (
+    spec?.running !== undefined &&
+    nodes !==
+      before?.spec?.nodes
+        .map(({ name }) => name)
+        .toSorted()
+        .join(', ')
+  )
     log.info({ event: 'nodes-found', cluster, nodes: spec.nodes.length }, `Watching ${nodes}.`);
   if (spec !== undefined && spec.running === undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
