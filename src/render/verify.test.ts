@@ -37,6 +37,22 @@ test('a valid cluster has no findings', async () => {
   expect(await findings('')).toEqual([]);
 });
 
+test.each([
+  ['nameservers', 'machine.network.nameservers', '{ network: { nameservers: [9.9.9.9] } }'],
+  ['timeservers', 'machine.time.servers', '{ time: { servers: [9.9.9.9] } }'],
+])('a conflict between `%s` and a patch is reported in the names that the user wrote', async (key, field, patch) => {
+  const file = SOUND.replace('v1.13.9', 'v1.12.1').replace('network:\n', `network:\n  ${key}: [1.1.1.1]\n`);
+  const cluster = await loadSound(`${file}patches: [{ machine: ${patch} }]\n`);
+  const input = { cluster, node: cluster.nodes[0]!, bundle: BUNDLE, features: [], image: IMAGE };
+
+  expect(verifyNode(input, renderNode(input))).toMatchObject([
+    {
+      message: expect.stringContaining(`\`${key}\` is set in the cluster file, and again as \`${field}\` in a patch`),
+      hint: expect.stringContaining('Remove one of them'),
+    },
+  ]);
+});
+
 test('a setting that Talos rejects on workers is reported only for workers, at the line that sets it', async () => {
   const found = await findings(
     'patches:\n  - machine:\n      features:\n        kubernetesTalosAPIAccess: { enabled: true, allowedRoles: [os:reader], allowedKubernetesNamespaces: [a] }\n',

@@ -99,10 +99,24 @@ export function validationModeFor(platform: string): ValidationMode {
 const EXTRA_MOUNTS =
   ' No document replaces `extraMounts`: to keep that field, add the patch `{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }`.';
 
+/** The v1alpha1 fields that conflict with a document which the user did not write, since Ichor renders it from this key. */
+const KEYS_OF_FIELDS: ReadonlyMap<string, 'nameservers' | 'timeservers'> = new Map([
+  ['machine.network.nameservers', 'nameservers'],
+  ['machine.time.servers', 'timeservers'],
+]);
+
 function messageAndHint(
   { document, path, message, hint, clash }: ConfigFinding,
   { node }: RenderInput,
 ): Pick<Finding, 'message' | 'hint'> {
+  const field = clash?.join('.') ?? '';
+  const key = KEYS_OF_FIELDS.get(field);
+  if (key !== undefined && node[key].length > 0)
+    return {
+      message: `\`${node.name}\` (Talos ${node.talos}): \`${key}\` is set in the cluster file, and again as \`${field}\` in a patch`,
+      hint: 'This Talos version does not accept both. Remove one of them.',
+    };
+
   const owner = document === undefined || document.kind === 'v1alpha1' ? [] : [document.kind, document.name];
   const subject = [...owner, pathText(path)].filter((part) => part !== '').join(' ');
 

@@ -112,7 +112,7 @@ export function legacyConflicts(kind: string, document: Field, legacy: Field, co
     if (isUsed(clash)) {
       context.error(
         document,
-        `.${path.join('.')} is set as well: remove it from the document without kind, or remove this document`,
+        `\`${path.join('.')}\` is set as well, and Talos does not accept both. Remove either that field or this document`,
         clash,
       );
     }
