@@ -54,11 +54,12 @@ export function diagnosedChecks(causes: readonly Cause[], conditions: readonly C
   return new Set(conditions.filter((check) => isDiagnosed(check, causes)).map(({ name }) => name));
 }
 
-function isDiagnosed({ name, state, nodes: failing = [] }: Condition, causes: readonly Cause[]): boolean {
+function isDiagnosed(condition: Condition, causes: readonly Cause[]): boolean {
+  const { name, state, nodes: failing = [] } = condition;
   if (state !== 'failed' && state !== 'waiting') return false;
 
-  // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault.
-  if (state === 'failed' && name.startsWith('feature-')) return false;
+  // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault, unless a disk is missing.
+  if (state === 'failed' && name.startsWith('feature-')) return lacksOnlyDisks(condition, causes);
 
   // A warning never stands for a failure, or a view would show nothing for its exit code.
   const same = causes.filter((cause) => {
@@ -69,4 +70,13 @@ function isDiagnosed({ name, state, nodes: failing = [] }: Condition, causes: re
   return (
     same.length > 0 && failing.every((node) => same.some(({ nodes }) => nodes.length === 0 || nodes.includes(node)))
   );
+}
+
+/** True if a feature fails only on nodes where its volume has no disk. */
+function lacksOnlyDisks({ explainedNodes = [] }: Condition, causes: readonly Cause[]): boolean {
+  const diskless = causes
+    .filter(({ rule, severity }) => rule === 'volume-without-disk' && severity === 'error')
+    .flatMap(({ nodes }) => nodes);
+
+  return explainedNodes.length > 0 && explainedNodes.every((node) => diskless.includes(node));
 }

@@ -19,11 +19,11 @@ export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeVie
     const own = volumes.filter(({ id }) => !isVolumeOf(id, 'system'));
 
     return [...volumes.filter(({ id }) => id === 'EPHEMERAL'), ...own].flatMap((volume) => {
-      const { id, phase, sizeBytes, location = '-', mountedAt, error } = volume;
+      const { id, phase, sizeBytes, location = '-', mountedAt = '-' } = volume;
       // Without volumes of the user's own, the checks say all about EPHEMERAL.
       if (own.length === 0 || (phase === 'ready' && !isVerbose)) return [];
       const size = sizeBytes === undefined ? '-' : sizeText(sizeBytes, isVerbose);
-      return [[node, id, stateText(volume, colours), size, location, mountedAt ?? error ?? '-']];
+      return [[node, id, stateText(volume, colours), size, location, mountedAt]];
     });
   });
 

@@ -45,6 +45,8 @@ interface LocatedAnswer {
   readonly isPending?: boolean;
   /** The probe reads one setting, and depends on no other. */
   readonly isDirect?: boolean;
+  /** The probe checks the volume on which the feature keeps its data. */
+  readonly isOfVolume?: boolean;
 }
 
 const NOT_APPLIED = 'not applied yet';
@@ -123,6 +125,7 @@ async function runNodeProbes(
     place: spec.name,
     answer,
     isDirect: ['extension', 'kernel-argument', 'sysctl'].includes(probe.kind),
+    isOfVolume: probe.kind === 'volume',
     isPending: answer.kind !== 'holds' && isProbePending(pendingOn(input.pending, spec.name), probe),
   });
 
@@ -171,7 +174,11 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
   const [first] = failures;
   const isUnread = answers.every(({ answer }) => answer.kind !== 'fails' || answer.isUnread);
   if (first !== undefined)
-    return { ...failed(withMore(first, failures.length), evidence), ...(isUnread && { isUnread }) };
+    return {
+      ...failed(withMore(first, failures.length), evidence),
+      ...(isUnread && { isUnread }),
+      explainedNodes: nodesWithoutVolume(answers),
+    };
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
 
   const [later] = pending;
@@ -179,8 +186,15 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
 
   const whole = `${nodeCount} of ${nodeCount} nodes`;
   // Probes that Ichor cannot verify are reported, but do not count as passed.
-  if (linesOfKind('holds').length === 0)
-    return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
+  if (linesOfKind('holds').length === 0) return waiting('Ichor cannot test this, so check it yourself', evidence);
 
-  return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot verify every requirement`, evidence);
+  return succeeded(unverifiable.length === 0 ? whole : `${whole} (some requirements cannot be checked)`, evidence);
+}
+
+/** The nodes on which the feature's volume is not ready. Undefined if the feature also fails anywhere else. */
+function nodesWithoutVolume(answers: readonly LocatedAnswer[]): readonly string[] | undefined {
+  const failures = answers.filter(({ answer }) => answer.kind === 'fails');
+  const nodes = new Set(failures.filter(({ isOfVolume }) => isOfVolume).map(({ place }) => place));
+
+  return failures.every(({ place }) => nodes.has(place)) ? [...nodes] : undefined;
 }

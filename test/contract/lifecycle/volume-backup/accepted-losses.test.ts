@@ -1,5 +1,6 @@
 /** `status` fails for a PVC that has lost its files, until somebody restores it or accepts the loss. */
 import { expect, test } from 'vitest';
+import { sortConditions } from '../../../../src/app/views/conditions.ts';
 import { worstOpenItem } from '../../../../src/health/open-item.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { restoreVolumes } from '../../../../src/lifecycle/volume-backup/index.ts';
@@ -94,6 +95,16 @@ test('a PVC that its application refills stays a warning', async () => {
   await world.withKubernetes(({ objects }) => objects.merge(DEPLOYMENT, { metadata: { ownerReferences } }));
 
   expect(await lossOf(world)).toMatchObject({ severity: 'warning' });
+});
+
+test('a missing disk is one cause, and no failure of the feature that uses it', async () => {
+  const world = await backedUpOnDataDisk();
+  await unplugDisk(world);
+
+  const { conditions, causes } = await world.status();
+
+  expect(conditions.find(({ name }) => name === 'feature-local-path')?.state).toBe('failed');
+  expect(sortConditions(conditions, causes).wrong.filter(({ state }) => state === 'failed')).toEqual([]);
 });
 
 test('a disk that is only missing gets no advice to restore, and its PVCs cannot be given up', async () => {
