@@ -10,7 +10,7 @@ export interface Live<T> {
   readonly isOffline?: boolean;
 }
 
-const OFFLINE: Note = { tone: 'bad', text: 'Ichor does not answer.', hint: 'This page reconnects automatically.' };
+const OFFLINE: Note = { tone: 'bad', text: 'Ichor is unreachable.', hint: 'This page reconnects automatically.' };
 let serverTime = Date.now();
 
 /** The server's time at its last response. The local clock is not used: a simulation runs faster, and a phone's clock may be wrong. */

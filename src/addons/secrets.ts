@@ -75,7 +75,7 @@ function keptValues(
   if (lacking.length > 0 && sources.isSimulated !== true)
     throw new IchorError(
       'secret-unavailable',
-      `Secret ${secret.namespace}/${secret.name} lacks ${lacking.join(' and ')}, and the cluster file names no value`,
+      `Secret ${secret.namespace}/${secret.name} lacks ${lacking.join(' and ')}, and the cluster file specifies no value`,
       { hint: 'Set `backup.s3.accessKeyId` and `backup.s3.secretAccessKey`.' },
     );
 

@@ -74,8 +74,8 @@ export function rollbackHint({ name, release }: RunningAddon, change: VersionCha
 
   const byFile =
     change === undefined
-      ? 'To go back, undo the change in the cluster file and run `ichor apply`.'
-      : `To go back, set \`version\` to ${change.from} and run \`ichor apply --confirm downgrade:addon/${name}\`.`;
+      ? 'To roll back, undo the change in the cluster file and run `ichor apply`.'
+      : `To roll back, set \`version\` to ${change.from} and run \`ichor apply --confirm downgrade:addon/${name}\`.`;
   if (release === undefined) return byFile;
 
   return `${byFile} Without Ichor, run \`helm rollback ${release.name} ${release.revision} -n ${release.namespace}\`.`;

@@ -2,7 +2,12 @@
 
 /** Decimal and binary side by side: `2000.4 GB (1863.0 GiB)`. */
 export function decimalAndBinarySize(bytes: bigint): string {
-  return `${formatWithOneDecimal(bytes, 10n ** 9n)} GB (${formatWithOneDecimal(bytes, 2n ** 30n)} GiB)`;
+  return `${gigabytes(bytes)} (${formatWithOneDecimal(bytes, 2n ** 30n)} GiB)`;
+}
+
+/** Formats the size of a disk or volume in a sentence, precisely enough to compare two of them: `2000.4 GB`. */
+export function gigabytes(bytes: bigint): string {
+  return `${formatWithOneDecimal(bytes, 10n ** 9n)} GB`;
 }
 
 function formatWithOneDecimal(bytes: bigint, unit: bigint): string {

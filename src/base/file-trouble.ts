@@ -21,9 +21,9 @@ export function describeFileError(reason: unknown): string {
 }
 
 const FILE_ERROR_MESSAGES: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file or folder',
-  EISDIR: 'this is a folder',
-  ENOTDIR: 'a part of this path is a file, not a folder',
+  ENOENT: 'there is no such file or directory',
+  EISDIR: 'this is a directory',
+  ENOTDIR: 'a part of this path is a file, not a directory',
   EEXIST: 'this already exists',
   EACCES: 'you are not allowed to read or write this',
   EPERM: 'the system does not allow this',

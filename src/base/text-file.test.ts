@@ -40,7 +40,7 @@ test('a folder or an oversized file is refused before it is read', () => {
   writeFileSync(path, '');
   truncateSync(path, 55_000_000);
 
-  expect(() => readTextFile(folder, 'here')).toThrow('here is a folder');
+  expect(() => readTextFile(folder, 'here')).toThrow('here is a directory');
   expect(() => readTextFile(path, 'file')).toThrow('file is 55 MB large');
 });
 

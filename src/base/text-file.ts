@@ -36,7 +36,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
 
   try {
     const stats = fstatSync(handle);
-    if (stats.isDirectory()) throw notTextError(named, 'is a folder', 'Specify a file in that folder.');
+    if (stats.isDirectory()) throw notTextError(named, 'is a directory', 'Specify a file in that directory.');
     if (stats.size > maxBytes)
       throw notTextError(
         named,

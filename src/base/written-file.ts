@@ -57,7 +57,7 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
     mkdirSync(path, { recursive: true, mode });
   } catch (cause) {
     const why = describeFileError(parentFolderError(path, cause));
-    throw new IchorError('invalid-input', `the folder ${path} cannot be created: ${why}`, { hint, cause });
+    throw new IchorError('invalid-input', `the directory ${path} cannot be created: ${why}`, { hint, cause });
   }
 }
 
@@ -121,7 +121,7 @@ function cannotWriteError(path: string, cause: unknown): IchorError {
   return new IchorError('invalid-input', `${path} cannot be written: ${describeFileError(cause)}`, {
     hint: hasCode(cause, 'ENOSPC')
       ? 'Free some disk space, or choose another path. Any existing file is unchanged.'
-      : `Check that the folder ${dirname(path)} exists and can be written to.`,
+      : `Check that the directory ${dirname(path)} exists and can be written to.`,
     cause,
   });
 }

@@ -12,7 +12,7 @@ export function backupLocationProblem(text: string): string | undefined {
     if (text !== '' && !NOT_A_FOLDER.test(text)) return undefined;
     if (text.startsWith('~')) return 'expected an absolute path: only a shell expands ~';
 
-    return /^\s*s3:/i.test(text) ? BUCKET_FORM : 'expected a folder, such as a mounted share, or s3://BUCKET/PREFIX';
+    return /^\s*s3:/i.test(text) ? BUCKET_FORM : 'expected a directory, such as a mounted share, or s3://BUCKET/PREFIX';
   }
 
   if (/[@#?%$]|:\d*$/.test(address.bucket)) return BUCKET_FORM;
@@ -20,7 +20,7 @@ export function backupLocationProblem(text: string): string | undefined {
   return address.prefix.split('/').includes('..') ? 'expected a prefix without ..' : undefined;
 }
 
-const BUCKET_FORM = 'expected s3://BUCKET/PREFIX, with the address of the store in `backup.s3.endpoint`';
+const BUCKET_FORM = 'expected s3://BUCKET/PREFIX, with the address of the S3 server in `backup.s3.endpoint`';
 
 /** Writes a folder's path so that it cannot be taken for an address. */
 export function asFolderLocation(path: string): string {

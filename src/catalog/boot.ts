@@ -21,7 +21,7 @@ export const INSTALLS_ANY_TALOS = '1.13';
 
 /** Booting Talos from a USB drive or other medium does not enter maintenance mode while the disk has a config. */
 export const USB_BEHIND_DISK =
-  'An attached USB drive is a way back to maintenance mode only if it comes after the disk in the boot order';
+  'An attached USB drive can return a node to maintenance mode only if it comes after the disk in the boot order';
 
 const MEDIUM_NAMES: Readonly<Record<BootMedium, string>> = {
   disk: 'a disk that already contains the image',

@@ -116,7 +116,7 @@ const CHANGES: readonly Change[] = [
     version: '1.12',
     about: has('default-cipher-suites'),
     severity: 'notice',
-    text: 'the API server accepts fewer cipher suites, unless its argument tls-cipher-suites names them',
+    text: 'the API server accepts fewer cipher suites, unless its argument tls-cipher-suites lists them',
   },
   {
     version: '1.12',
@@ -141,7 +141,7 @@ const CHANGES: readonly Change[] = [
     version: '1.12',
     about: runs(/^zfs$/),
     severity: 'notice',
-    text: 'ZFS goes from 2.3 to 2.4: after `zpool upgrade` there is no way back',
+    text: 'ZFS goes from 2.3 to 2.4: `zpool upgrade` cannot be undone',
   },
   {
     version: '1.12.5',
@@ -169,7 +169,7 @@ const CHANGES: readonly Change[] = [
     version: '1.13',
     about: runs(/^drbd$/),
     severity: 'warning',
-    text: 'DRBD goes from 9.2 to 9.3: there is no way back once its metadata is converted',
+    text: 'DRBD goes from 9.2 to 9.3: the conversion of its metadata cannot be undone',
   },
   {
     version: '1.13',
@@ -277,14 +277,14 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('flex-volumes'),
     severity: 'warning',
-    text: '/usr/libexec/kubernetes, the folder of FlexVolume drivers, is gone: pods that mount it do not start',
+    text: '/usr/libexec/kubernetes, the directory of FlexVolume drivers, is gone: pods that mount it do not start',
     before: 'Calico needs `flexVolumePath: None` in its Installation.',
   },
   {
     version: '1.14',
     about: has('flannel'),
     severity: 'notice',
-    text: "flannel uses nftables itself, once Talos' manifests are synced",
+    text: "flannel uses nftables itself, once Talos's manifests are synced",
   },
   {
     version: '1.14',

@@ -13,7 +13,7 @@ const ARCHITECTURE = 'https://docs.siderolabs.com/talos/latest/learn-more/archit
 const NOCLOUD = 'https://docs.siderolabs.com/talos/latest/platform-specific-installations/cloud-platforms/nocloud';
 
 const PACKAGES: ForeignTerm = {
-  text: 'Talos’ root file system is read-only and there is no package manager. Additional host software comes as system extensions in the image (`image: {extensions: […]}`, `hardware:` or `features:`; `ichor explain extensions` lists them) and changes only with an upgrade. Everything else runs as a pod.',
+  text: 'Talos’s root file system is read-only and there is no package manager. Additional host software comes as system extensions in the image (`image: {extensions: […]}`, `hardware:` or `features:`; `ichor explain extensions` lists them) and changes only with an upgrade. Everything else runs as a pod.',
   source: ARCHITECTURE,
 };
 
@@ -24,7 +24,7 @@ const SHELL: ForeignTerm = {
 
 /** The common claim that Talos ignores cloud-init holds for the metal image, but not for nocloud. */
 const CLOUD_INIT: ForeignTerm = {
-  text: 'Talos does not run cloud-init. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor you set the address under `address:`, and the machine gets its configuration over Talos’ own API.',
+  text: 'Talos does not run cloud-init. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor you set the address under `address:`, and the machine gets its configuration over Talos’s own API.',
   source: NOCLOUD,
 };
 

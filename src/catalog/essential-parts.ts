@@ -11,7 +11,7 @@ export function isEssentialController(name: string): boolean {
 /** What happens without each admission plugin. */
 export const ESSENTIAL_PLUGINS: ReadonlyMap<string, string> = new Map([
   ['ServiceAccount', 'new pods get no token for the Kubernetes API'],
-  ['DefaultStorageClass', 'a new PVC that names no StorageClass stays Pending'],
+  ['DefaultStorageClass', 'a new PVC without a StorageClass stays Pending'],
   ['MutatingAdmissionWebhook', 'no webhook changes new objects'],
   ['ValidatingAdmissionWebhook', 'no webhook checks new objects'],
 ]);

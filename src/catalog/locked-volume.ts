@@ -2,5 +2,5 @@
 export const LOCKED_VOLUME = {
   text: 'error opening encrypted volume',
   remedy:
-    'Do not wipe the volume: it only lacks its key. Make its KMS reachable, or restore the TPM state or the key in the config. Talos keeps trying to unlock it.',
+    'Do not wipe the volume. Only its key is missing. Make its KMS reachable, or restore the TPM state or the key in the config. Talos keeps trying to unlock it.',
 } as const;

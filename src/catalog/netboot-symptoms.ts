@@ -26,7 +26,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'A firewall on the boot server, or a container without the host’s network, blocks broadcasts',
-        cure: 'Open UDP 67, 69 and 4011 and the HTTP port; run the container with `--network host`.',
+        cure: 'Open UDP 67, 69 and 4011 and the HTTP port. Run a container with `--network host`.',
       },
       {
         why: 'The switch port is still in its learning phase (STP) when the firmware asks',
@@ -88,7 +88,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Allow UDP from the machines’ network to all high ports of the boot server, or load the helper for TFTP (nf_conntrack_tftp).',
       },
       {
-        why: 'The boot server is behind NAT, as in a container’s own network: answers come from another address',
+        why: 'The boot server is behind NAT, as in a container’s own network, so replies come from another address',
         cure: 'Run the boot server in the host’s network.',
       },
       {
@@ -103,12 +103,12 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['PXE-E3B', 'PXE-T01', 'File not found', 'PXE-E23', 'NBP filesize is 0'],
     causes: [
       {
-        why: 'The DHCP server names a file that the TFTP server does not have, or has under another name',
+        why: 'The DHCP server offers a file name that the TFTP server does not have',
         cure: 'Remove the filename from the DHCP server’s settings, or set it to a file that is served.',
       },
       {
         why: 'There is no iPXE for this kind of firmware',
-        cure: 'Get iPXE from Debian’s ipxe package (BIOS and UEFI) or https://ipxe.org (also ARM64), and pass its folder with `--ipxe`.',
+        cure: 'Get iPXE from Debian’s ipxe package (BIOS and UEFI) or https://ipxe.org (also ARM64), and pass its directory with `--ipxe`.',
       },
     ],
   },
@@ -126,7 +126,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
   {
     id: 'PXE-7',
-    title: 'iPXE loads itself again and again',
+    title: 'iPXE keeps reloading itself',
     texts: ['iPXE initialising devices'],
     causes: [
       {
@@ -145,7 +145,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Fetch from a server in your network: `ichor serve netboot` serves the images itself.',
       },
       {
-        why: 'The clock of the machine is wrong, so that no certificate is valid',
+        why: 'The machine’s clock is wrong, so no certificate is valid',
         cure: 'Set the clock in the firmware.',
       },
     ],
@@ -177,7 +177,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: '`ichor serve netboot --matchbox DIR` reports such groups when it starts.',
       },
       {
-        why: 'The router names a boot file for BIOS on another server, and UEFI cannot run it (Exec format error)',
+        why: 'The router offers a BIOS boot file on another server, and UEFI cannot run it (Exec format error)',
         cure: 'Remove the filename and next-server from the router.',
       },
       { why: 'The image for this version is missing', cure: '`ichor image download` fetches it.' },
@@ -190,7 +190,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'iPXE and a bare kernel are not signed with a key that the firmware trusts',
-        cure: 'Write `image: { secureboot: true }` for the node: it is then given the signed image.',
+        cure: 'Write `image: { secureboot: true }` for the node, so that it gets the signed image.',
       },
       {
         why: 'The keys of the Image Factory are not in the firmware',

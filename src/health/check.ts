@@ -75,7 +75,7 @@ export function skipped(message: string): Verdict {
 
 /** The verdict of a check that was not run because the condition `basis` is not met. */
 export function notChecked(basis: string): Verdict {
-  return { state: 'running', message: `comes after: ${basis}`, evidence: [], isNotChecked: true };
+  return { state: 'running', message: `not checked until this passes: ${basis}`, evidence: [], isNotChecked: true };
 }
 
 export function waiting(message: string, evidence: readonly string[] = []): Verdict {

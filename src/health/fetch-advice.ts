@@ -21,7 +21,7 @@ export function fetchAdvice(cluster: Cluster, source: GitOpsObject): FetchAdvice
   const { place, credentials: { sshKey, password } = {} } = loginOf(cluster, source, repository);
   if (failure.cause === 'host-key')
     return {
-      text: `Check the keys that \`ssh-keyscan ${keyscanArguments(repository).join(' ')}\` prints against the server's own, and make them the known hosts in ${place}.`,
+      text: `Run \`ssh-keyscan ${keyscanArguments(repository).join(' ')}\`, verify the keys, and store them as the known hosts in ${place}.`,
     };
 
   if (protocol === 'ssh') {
@@ -36,7 +36,7 @@ export function fetchAdvice(cluster: Cluster, source: GitOpsObject): FetchAdvice
   const permission = host === 'github.com' ? ' A fine-grained token needs the permission "Contents: read".' : '';
 
   return {
-    text: `Check that ${url} exists. A valid token that may read it must be in ${place}${origin}.${permission}`,
+    text: `Check that ${url} exists. Put a valid token with read access into ${place}${origin}.${permission}`,
     store: password?.kind === 'sops' ? { file: password.path, key: password.key } : undefined,
   };
 }
@@ -67,7 +67,7 @@ function loginOf(cluster: Cluster, source: GitOpsObject, repository: RepositoryU
   if (secret !== undefined) return { place: `the Secret ${source.metadata.namespace}/${secret}` };
   if (isOfFile && cluster.bootstrap === undefined && wants?.credentials === undefined) return { place };
 
-  return { place: tool === 'flux' ? 'a Secret that its `spec.secretRef` names' : "Argo CD's repository settings" };
+  return { place: tool === 'flux' ? 'a Secret that its `spec.secretRef` refers to' : "Argo CD's repository settings" };
 }
 
 function publicKeyText(key: SecretReference | undefined, place: string): string {

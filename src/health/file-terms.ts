@@ -5,3 +5,6 @@
 
 export const THE_FILE = 'the cluster file';
 export const YOUR_PATCHES = 'your patches';
+
+/** The words before `ichor runbook` in a remedy. Without a cluster file, both are left out. */
+export const RUNBOOK_LEAD = '. For details, run ';

@@ -75,7 +75,7 @@ function failuresOf(cause: Cause): readonly HealthResult[] {
   );
 }
 
-const WITHOUT_NODES = 'Nodes, without which Ichor reads nothing else from Kubernetes';
+const WITHOUT_NODES = 'the Nodes, which all other Kubernetes checks need';
 
 interface Gap {
   readonly node?: string;

@@ -20,6 +20,6 @@ export function aheadOfFile(
   return {
     message: `${product} is newer than the cluster file`,
     evidence: [...lines.slice(0, 1), ...versionOwners.filter((owner) => owner.product === product).map(ownerText)],
-    remedy: `Update the cluster file: fetch its newest copy, or set \`${product.toLowerCase()}: ${running}\`.`,
+    remedy: `Pull the latest cluster file, or set \`${product.toLowerCase()}: ${running}\`.`,
   };
 }

@@ -22,25 +22,25 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
     case 'overruled':
       return {
         ...at,
-        message: `${subject} ${comparisonText(drift, 'its config')}${writerText(drift)}; Talos does not overwrite values set by others`,
+        message: `${subject} ${comparisonText(drift, 'its config')}${writerText(drift)}. Talos does not overwrite values set by others`,
         hint: `\`${kubectlCommandFor(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
       };
     case 'not-brought':
       return {
         ...at,
-        message: `${subject} ${comparisonText(drift, 'the file')}${writerText(drift)}; Talos will not update it`,
+        message: `${subject} ${comparisonText(drift, 'the file')}${writerText(drift)}. Talos will not update it`,
         hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'removes it from' : 'writes it to'} the Node.`,
       };
     case 'unwritten':
       return {
         ...at,
-        message: `${subject} is in its config, but not on the Node; Talos writes it within seconds, unless something blocks it`,
+        message: `${subject} is in its config, but not on the Node. Talos normally sets it within seconds`,
         hint: 'If this persists, one label or taint that a kubelet may not set is blocking all the others. `ichor check` shows which one.',
       };
     case 'by-hand':
       return {
         ...at,
-        message: `${subject} was set by hand${writerText(drift)}: it is lost when the Node is recreated`,
+        message: `${subject} was set by hand${writerText(drift)}, and will be lost if the Node is recreated`,
         hint: `To keep it, add it under \`${section}\` of ${node.name}${place}.`,
       };
   }

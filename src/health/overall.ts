@@ -64,7 +64,9 @@ export function idsNotPermitted(results: readonly HealthResult[]): readonly stri
 export function notPermittedIn(results: readonly HealthResult[]): readonly string[] {
   const subjects = new Set(notPermitted(results).flatMap(({ what }) => what ?? []));
 
-  return subjects.size === 0 ? [] : [`what these credentials may not read: ${[...subjects].toSorted().join('; ')}`];
+  return subjects.size === 0
+    ? []
+    : [`data that these credentials may not read: ${[...subjects].toSorted().join('; ')}`];
 }
 
 function notPermitted(results: readonly HealthResult[]): readonly Unknown[] {

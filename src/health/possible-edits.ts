@@ -6,7 +6,7 @@ import type { Condition } from './condition.ts';
 import type { PendingEdits } from './pending-edits.ts';
 
 export const MAY_BE_EDIT =
-  'This may be only an edit of the cluster file that is not applied yet. The record in the cluster has no values, so Ichor cannot tell. `ichor apply` applies the file, and records its values.';
+  'The cause may be an edit of the cluster file that is not applied yet. Ichor cannot tell, because the cluster has no record of the applied values. Run `ichor apply` to apply and record them.';
 
 /** The rules and checks that an edit of a value or of the image can trip. The checks of the stage `parts` count too. */
 const RULES: ReadonlySet<string> = new Set([

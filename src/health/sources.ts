@@ -18,10 +18,10 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   vitals: 'dead or full volumes, pressure, kills, flapping links, restarts, SMART and applications that are down',
   logs: 'the logs of the nodes',
   connections: "the nodes' routes, name servers, TCP connections and free disk space",
-  pods: 'pods, events and disruption budgets',
+  pods: 'pods, events and PodDisruptionBudgets',
   objects: 'system Services, webhooks, admission, permissions and the work of the controllers',
   probe: 'pod-to-pod traffic, Services and DNS from inside pods (`ichor doctor --probe` tests them)',
 };
 
 export const ONLY_WITH_FILE =
-  'what only a cluster file shows: the intended nodes, versions, images and settings, power and backups';
+  'the intended nodes, versions, images and settings, power and backups (these need a cluster file)';

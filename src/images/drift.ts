@@ -199,9 +199,7 @@ function reasonText(reason: DriftReason): readonly string[] {
     case 'arguments':
       return [];
     case 'config-only':
-      return [
-        `the config already names ${reason.configured}, but a config does not change the running system: that takes an upgrade`,
-      ];
+      return [`the config already specifies ${reason.configured}, but only an upgrade changes the running system`];
   }
 }
 

@@ -49,7 +49,7 @@ export const RECORDS = {
     on: 'ConfigMap',
     version: 1,
     holds:
-      'the length and a keyed digest of the latest values of `variables`, so that a former value is still redacted',
+      'the length and a keyed digest of the latest values of `variables`, so that a previous value is still redacted',
     removed: 'never',
   },
   inventory: {
@@ -117,7 +117,7 @@ export const RECORDS = {
     on: 'ConfigMap',
     version: 1,
     holds:
-      'the workloads that a restore of volumes has stopped, with their former replicas, and the PVCs that it deletes to create them again',
+      'the workloads that a restore of volumes has stopped, with their previous replica counts, and the PVCs that it deletes to create them again',
     removed: BY_THE_RUN,
   },
   volumeLosses: {
@@ -227,14 +227,14 @@ export const RECORDS = {
     name: 'ichor.dev/suspended-budget',
     on: 'PodDisruptionBudget',
     version: 1,
-    holds: 'the original limits of the budget',
+    holds: 'the original limits of the PodDisruptionBudget',
     removed: BY_THE_RUN,
   },
   suspendedBy: {
     name: 'ichor.dev/suspended-by',
     on: 'PodDisruptionBudget',
     version: 1,
-    holds: 'the run that has suspended the budget',
+    holds: 'the run that has suspended the PodDisruptionBudget',
     removed: BY_THE_RUN,
   },
   paused: {

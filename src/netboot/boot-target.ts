@@ -114,7 +114,7 @@ function bootArguments(args: readonly string[]): readonly string[] {
     const word = commandEndIn(argument) ?? /\S*\$\{\S*/.exec(argument)?.[0];
     if (word === undefined) continue;
     throw new IchorError('invalid-input', `iPXE cannot pass on the kernel argument ${JSON.stringify(argument)}`, {
-      hint: `iPXE would interpret ${JSON.stringify(word)} as script syntax. Remove the argument, or build it into an image that boots by itself.`,
+      hint: `iPXE would interpret ${JSON.stringify(word)} as script syntax. Remove the argument, or build it into an image that boots without iPXE.`,
     });
   }
   return args;
@@ -144,7 +144,7 @@ function refuseSecret(node: string, argument: string): void {
     'refused',
     `the kernel argument ${key} of ${node} carries ${isConfig ? 'a machine config' : 'a secret'}, but anybody on the network can read boot scripts`,
     {
-      hint: 'Remove the argument: the machine waits in maintenance, and `ichor apply` sends its config over the encrypted Talos API.',
+      hint: 'Remove the argument. The machine then waits in maintenance mode, and `ichor apply` sends its config over the encrypted Talos API.',
     },
   );
 }

@@ -74,7 +74,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   ],
   'STATE/CLUSTER/last-backup-place': [
     'The directory or bucket of the last `ichor backup --to`.',
-    'Advice to restore may name an older backup.',
+    'Advice to restore may suggest an older backup.',
   ],
   'STATE/CLUSTER/place-with-backups': [
     'The `backup.to` in which this computer has seen backups.',

@@ -13,10 +13,9 @@ export const DISK_RESET_ENTRY =
 export const WIPE_OLD_TALOS: string = `To wipe an old Talos, start the ISO and choose ${ISO_RESET_ENTRY} in its boot menu. Then start the ISO again.`;
 
 /** For a machine whose certificate the secrets do not fit. The harmless way comes first. */
-export const FOREIGN_CERTIFICATE: string = `To keep its cluster, use the secrets that it was installed with: from Git, from a backup, or from the folder in which its configs were first generated. A wipe destroys that cluster's node and its data. ${WIPE_OLD_TALOS}`;
+export const FOREIGN_CERTIFICATE: string = `To keep its cluster, use the secrets that it was installed with: from Git, from a backup, or from the directory in which its configs were first generated. A wipe destroys that cluster's node and its data. ${WIPE_OLD_TALOS}`;
 
 /** For a scan that may have missed machines. A halted machine opens no port, so the scan cannot tell it from one that is off. */
-export const OFF_OR_HALTED =
-  'A machine that is missing may be off, or the ISO has halted because its disk has Talos already.';
+export const OFF_OR_HALTED = 'A missing machine may be off, or may have halted because Talos is already on its disk.';
 
 export const MAY_HAVE_HALTED: string = `${OFF_OR_HALTED} ${WIPE_OLD_TALOS}`;

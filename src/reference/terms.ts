@@ -4,7 +4,7 @@ export const TERMS: Readonly<Record<string, string>> = {
   'add-on':
     'Software that Ichor installs in the cluster: the CNI, the GitOps tool, or the in-cluster part of a feature.',
   armed: 'A node is armed if `ichor serve` is allowed to send its machine a config, once, without asking you.',
-  canary: 'The node that `limits.canary` names. It gets a change before all other nodes.',
+  canary: 'The node set in `limits.canary`. It gets a change before all other nodes.',
   'chain, bootstrap chain':
     'The namespaces, Secrets, CRDs and Helm releases under `bootstrap`, which Ichor installs in order so that the GitOps tool can start. See [the guide](../guide/bootstrap.md).',
   checkout: 'Your local clone of a Git repository, with its uncommitted changes. Ichor does not pull it for you.',

@@ -36,7 +36,7 @@ reaches the machine only through the Talos API. System extensions (drivers, tool
 
 ## Commands
 
-${folder === undefined ? '' : `In the folder \`${folder}\`:\n\n`}| to | run |
+${folder === undefined ? '' : `In the directory \`${folder}\`:\n\n`}| to | run |
 |---|---|
 | find every mistake, after each edit | \`ichor check ${shellWord(file)}\` |
 | try it on simulated machines | \`ichor rehearse ${shellWord(file)}\` |

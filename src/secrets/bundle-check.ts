@@ -167,7 +167,7 @@ function checkAuthority(name: KeyName, pair: BundleCertificate, now: Date | unde
         ...byRule('bundle-key'),
         path: `${path}.key`,
         message: 'does not match its certificate',
-        hint: 'Restore the key and the certificate from the same backup; nodes would refuse everything signed with this key.',
+        hint: 'Restore the key and the certificate from the same backup. Nodes would reject everything signed with this key.',
       });
     }
 
@@ -184,7 +184,7 @@ function checkLifetime(
 ): Problem[] {
   const day = (date: Date): string => date.toISOString().slice(0, 10);
   if (facts.notAfter.getTime() <= now.getTime()) {
-    const hint = 'Rotate this CA; until then nothing that it signed is trusted.';
+    const hint = 'Rotate this CA. Until then, nothing that it signed is trusted.';
     return [{ ...byRule('bundle-expired'), path, message: `expired on ${day(facts.notAfter)}`, hint }];
   }
 

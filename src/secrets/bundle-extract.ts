@@ -72,7 +72,7 @@ export async function bundleFromKubernetesPki(folder: string, options: Kubernete
     if (text !== undefined && parsePem(text).length > 0) return encodePem(text);
     const why = text === undefined ? 'does not exist' : 'holds no PEM text';
     throw new IchorError('invalid-input', `${join(folder, name)} ${why}`, {
-      hint: 'The folder must hold ca, etcd/ca and front-proxy-ca as .crt and .key, and sa.key, as kubeadm writes them.',
+      hint: 'The directory must hold ca, etcd/ca and front-proxy-ca as .crt and .key, and sa.key, as kubeadm writes them.',
     });
   };
   const pair = async (name: string) => ({ crt: await read(`${name}.crt`), key: await read(`${name}.key`) });

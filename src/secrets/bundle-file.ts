@@ -209,7 +209,7 @@ export async function checkProtection(
 }
 
 function bundleExistsError(path: string): IchorError {
-  return new IchorError('refused', `${path} already exists; replacing it would lock you out of its cluster`, {
+  return new IchorError('refused', `${path} already exists, and replacing it would lock you out of its cluster`, {
     hint: 'Use the existing bundle, or choose another path. If that bundle is no longer needed, remove it by hand.',
   });
 }
@@ -247,7 +247,7 @@ async function encryptionFor(
 
   throw new IchorError(
     'secret-unavailable',
-    `${path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
+    `${path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its directory or above`,
     {
       hint: 'Pass a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear, and needs a file name without .sops.',
     },
@@ -259,9 +259,9 @@ async function plaintextWarnings(
   problem = `${path} holds the cluster's keys in the clear`,
 ): Promise<readonly string[]> {
   const warnings = [
-    `${problem}; anybody who reads it controls the cluster. Encrypt it before it goes to Git: ichor secrets encrypt ${shellWord(path)}`,
+    `${problem}. Anybody who reads it controls the cluster. Encrypt it before it goes to Git: ichor secrets encrypt ${shellWord(path)}`,
   ];
   if ((await isOpenToOthers(path)) === true)
-    warnings.push(`${path} can be read by other users of this machine: chmod 600 ${path}`);
+    warnings.push(`${path} can be read by other users of this machine. Run chmod 600 ${path}`);
   return warnings;
 }

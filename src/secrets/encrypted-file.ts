@@ -89,9 +89,13 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
   const encryption = await encryptionOf(options);
   if (isYaml(path)) return encryptYaml(decodeStoredText(content, path), encryption, options);
   if (encryption.recipients.length === 0)
-    throw new IchorError('invalid-input', `${path} is no YAML file, and Ichor encrypts other files only for age keys`, {
-      hint: `Pass one with --age, or run \`${sopsEncryptCommand(path)}\`.`,
-    });
+    throw new IchorError(
+      'invalid-input',
+      `${path} is not a YAML file, and Ichor encrypts other files only for age keys`,
+      {
+        hint: `Pass one with --age, or run \`${sopsEncryptCommand(path)}\`.`,
+      },
+    );
 
   await replacePrivateFile(
     path,
@@ -308,7 +312,7 @@ async function openSealed(path: string, identities: Identities): Promise<OpenedS
   const content = readBytes(path);
   if (isAgeFile(content))
     throw new IchorError('invalid-input', `${path} is encrypted with age as a whole, and is not a SOPS file`, {
-      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt FILE\` opens it, and \`ichor secrets rotate FILE\` encrypts it for other keys.`,
+      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt FILE\` decrypts it, and and \`ichor secrets rotate FILE\` encrypts it for other keys.`,
     });
 
   const text = textOf(content) ?? '';
@@ -343,7 +347,7 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
 
   throw new IchorError(
     'secret-unavailable',
-    `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml with rules is in its folder or above`,
+    `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml with rules is in its directory or above`,
     {
       hint: options.recipientHint ?? 'Pass a public key with --age age1…, or write a .sops.yaml.',
     },

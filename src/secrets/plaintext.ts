@@ -31,7 +31,7 @@ export function commentFindings({ path, text }: TrackedFile): readonly Finding[]
     .map(({ offset, line }) => ({
       ...byRule('plaintext-secret'),
       message: `${path} holds a password or token in the clear, in the comment on line ${line}`,
-      hint: 'Delete the comment; the file still opens afterwards. If it was ever pushed, replace the secret.',
+      hint: 'Delete the comment. The file can still be decrypted afterwards. If it was ever pushed, replace the secret.',
       where: positionAt(path, text, offset),
     }));
 }

@@ -145,7 +145,7 @@ async function readReference(
         return withoutLineEnd(await options.exec(reference.command));
       } catch (reason) {
         const why = secretCommandFailure(reason);
-        throw unavailable(why, 'Run that command by hand to see why; its output is not shown here.');
+        throw unavailable(why, 'Run that command by hand to see why. Its output is not shown here.');
       }
     }
   }

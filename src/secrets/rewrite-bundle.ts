@@ -59,8 +59,8 @@ export async function protectedText(
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {
     const rule = await findCreationRule(path, readOptionalFile);
     if (rule !== undefined) return { text: await encryptAge(plain, { recipients: rule.recipients, armor: true }) };
-    throw new IchorError('refused', `${path} is an age file, which does not name its recipients`, {
-      hint: `${NOTHING_CHANGED} List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.`,
+    throw new IchorError('refused', `${path} is an age file, which does not list its recipients`, {
+      hint: `${NOTHING_CHANGED} List the recipients in a .sops.yaml in the same directory, so that Ichor can re-encrypt the file.`,
     });
   }
 

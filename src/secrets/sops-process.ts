@@ -60,7 +60,10 @@ async function runSops(args: readonly string[], file: string, { env, signal }: S
   const { ending, stderr } = result;
   const failure = (why: string, hint?: string): IchorError => new IchorError('secret-unavailable', why, { hint });
   if (isMissing(result))
-    throw failure('sops is not installed', 'Install sops (https://getsops.io): Ichor itself uses only plain age keys.');
+    throw failure(
+      'sops is not installed',
+      'Install sops (https://getsops.io). Without it, Ichor supports only plain age keys.',
+    );
   if (ending.kind === 'not-started') throw failure(`sops does not start: ${endingText(ending)}`);
   if (ending.kind === 'timed-out') throw failure(`sops has not answered within ${TIMEOUT_MS / 60_000} minutes`);
 

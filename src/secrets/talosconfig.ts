@@ -193,7 +193,7 @@ export function chooseContextName(
     'refused',
     `${options.file} already has "${name}", which belongs to another cluster: its CA is not this cluster's`,
     {
-      hint: 'If the CA was rotated, or that cluster is gone, run the command again with --replace: Ichor tries both credentials first. Otherwise choose another file with --to, or rename one of the two contexts.',
+      hint: 'If the CA was rotated, or that cluster is gone, run the command again with --replace. Ichor tries both credentials first. Otherwise choose another file with --to, or rename one of the two contexts.',
     },
   );
 }

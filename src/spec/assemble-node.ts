@@ -374,7 +374,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     if (/^[^@\s:{[][^\s:{[]*\.(ya?ml|json)$/.test(item.value)) {
       report(assembly, ['patches', index], {
         rule: 'patch-without-at',
-        message: `${item.value} is not a patch; a patch file needs an @ before its path`,
+        message: `${item.value} is not a patch. A patch file needs an @ before its path`,
         hint: `Write "@${item.value}", quotes included.`,
       });
       continue;
@@ -392,7 +392,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
       report(assembly, ['patches', index], {
         rule: 'file-not-found',
         message: `patch file ${path} cannot be read: there is no such file`,
-        hint: 'The path is relative to the file that names it.',
+        hint: 'The path is relative to the file that refers to it.',
       });
       continue;
     }
@@ -400,7 +400,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     if (isEmptyYaml(text))
       report(assembly, ['patches', index], {
         ...byRule('empty-file'),
-        message: `patch file ${path} is empty, or has only comments: it changes nothing`,
+        message: `patch file ${path} is empty, or has only comments, so it changes nothing`,
         hint: 'Add the patch to that file, or remove the file from `patches`.',
       });
     else

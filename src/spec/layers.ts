@@ -222,7 +222,7 @@ function reportSetAndAppendConflicts(tree: Tree, findings: Finding[]): void {
     const plain = plainKey(key);
     if (plain === key || !tree.entries.has(plain)) continue;
 
-    const message = `\`${plain}\` and \`${key}\` are in the same map: one replaces what is inherited, the other appends to it`;
+    const message = `\`${plain}\` and \`${key}\` are in the same map, but an inherited list can only be replaced or extended, not both`;
     findings.push({
       ...byRule('set-and-appended'),
       message,

@@ -9,13 +9,13 @@ const target = (source: string): string =>
   `--to ${/^(\.\/)?cluster\.yaml$/.test(source) ? 'imported' : 'cluster'}.yaml`;
 const withSecrets = (source: string): string => `${target(source)} --secrets-to secrets.sops.yaml`;
 const NO_WAY =
-  'so Ichor cannot take over the cluster from it alone. Look for an admin talosconfig (~/.talos/config), the secrets bundle or a control plane’s config: `ichor check FILE` says how to go on with each.';
+  'so Ichor cannot take over the cluster from it alone. Look for an admin talosconfig (~/.talos/config), the secrets bundle or a control plane’s config: `ichor check FILE` shows how to use each.';
 
 /** The most useful kinds come first. `file` is quoted for a shell. */
 const KINDS = {
   cluster: [
-    'a cluster file of Ichor',
-    (file) => `\`ichor check ${file}\` checks it. Its key \`secrets\` names the bundle.`,
+    'an Ichor cluster file',
+    (file) => `\`ichor check ${file}\` checks it. Its key \`secrets\` points to the bundle.`,
   ],
   talhelper: ["talhelper's project file", (file) => `\`ichor import talhelper ${file} ${target(file)}\` converts it.`],
   topf: ["topf's project file", (file) => `\`ichor import topf ${file} ${target(file)}\` converts it.`],
@@ -36,7 +36,7 @@ const KINDS = {
   controlplane: [
     'a Talos machine config of a control plane',
     (file) =>
-      `\`ichor import talosctl ${file} ${withSecrets(file)}\` converts it, or a folder with one config for each node. If you lack the other nodes’ configs, go on from the bundle that this writes: \`ichor check secrets.sops.yaml\` says how.`,
+      `\`ichor import talosctl ${file} ${withSecrets(file)}\` converts it, or a directory with one config for each node. If you lack the other nodes’ configs, continue with the bundle that this writes. \`ichor check secrets.sops.yaml\` shows how.`,
   ],
   bundle: [
     'a Talos secrets bundle',
@@ -46,15 +46,15 @@ const KINDS = {
   encrypted: [
     'a machine config or talosconfig that SOPS has encrypted',
     (file) =>
-      `Run \`sops decrypt ${file} > decrypted.yaml\`; \`ichor check decrypted.yaml\` then says how to go on. Do not commit that file.`,
+      `Run \`sops decrypt ${file} > decrypted.yaml\`. \`ichor check decrypted.yaml\` then shows the next step. Do not commit that file.`,
   ],
   backup: [
-    'a backup of Ichor',
+    'an Ichor backup',
     (file) =>
-      `In a folder without a cluster file, \`ichor restore ${file} --dry-run\` unpacks its files and changes no node.`,
+      `In a directory without a cluster file, \`ichor restore ${file} --dry-run\` unpacks its files and changes no node.`,
   ],
   omni: [
-    'a template or talosconfig of Omni',
+    'an Omni template or talosconfig',
     () =>
       'Omni has the cluster’s secrets, and none of its talosconfigs may read a machine config, so Ichor can neither examine nor take over such a cluster.',
   ],
@@ -62,7 +62,7 @@ const KINDS = {
   snapshot: [
     'an etcd snapshot',
     () =>
-      `It has Kubernetes’ objects, but no machine config or key of Talos, ${NO_WAY} With a cluster file, \`ichor restore\` takes the snapshot.`,
+      `It has the Kubernetes objects, but no machine config or Talos key, ${NO_WAY} With a cluster file, \`ichor restore\` takes the snapshot.`,
   ],
   kubeconfig: ['a kubeconfig', () => `It gives no access to the Talos API, ${NO_WAY}`],
 } as const satisfies Record<string, readonly [what: string, wayIn: (file: string) => string]>;

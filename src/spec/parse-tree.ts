@@ -93,14 +93,14 @@ function syntaxFinding(
   const where = positionOf(parseContext, error.pos[0] ?? 0);
   const rule = error.code === 'DUPLICATE_KEY' ? 'duplicate-key' : 'yaml-syntax';
   if (error.code === 'DUPLICATE_KEY') {
-    const message = 'this key appears twice in the same map; only one value can apply';
+    const message = 'this key appears twice in the same map, but only one value can apply';
     return { severity: 'error', rule, message, where };
   }
 
   if (error.code === 'MULTIPLE_DOCS') {
     const message = 'a cluster file is one YAML document, and a second one begins here';
     const hint =
-      'Use one file per cluster, with a shared base file (`extends`); Talos documents belong under `patches`.';
+      'Use one file per cluster, with a shared base file (`extends`). Talos documents belong under `patches`.';
     return { severity: 'error', rule, message, hint, where };
   }
 

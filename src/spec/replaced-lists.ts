@@ -32,7 +32,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
       const key = path.at(-1) ?? '';
       findings.push({
         ...byRule('list-replaced'),
-        message: `\`${key}\` replaces the inherited list: ${lost.join(', ')} ${plural(lost.length, 'is', 'are')} lost`,
+        message: `\`${key}\` replaces the inherited list, so ${lost.join(', ')} ${plural(lost.length, 'is', 'are')} lost`,
         hint: `Write \`${key}+\` to add to the list, or repeat the entries that you want to keep.`,
         where,
       });

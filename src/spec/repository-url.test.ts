@@ -19,7 +19,7 @@ test.each([
 });
 
 test.each([
-  ['names no repository', 'https://github.com/me?tab=repositories'],
+  ['specifies no repository', 'https://github.com/me?tab=repositories'],
   ['a page', `${OPS}/tree/main`],
   ['a page', 'https://git.lan/me/ops/src/branch/main'],
   ['a page', 'https://bitbucket.org/me/ops/src/main/'],

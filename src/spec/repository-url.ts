@@ -81,9 +81,9 @@ export function repositoryUrlProblem(text: string): RepositoryProblem | undefine
   const isPublic = FLAT_HOSTS.has(host) || host === 'gitlab.com';
   const certainty = isPublic ? { isCertain: true as const } : {};
   if (path === '' || (isPublic && parts < 2))
-    return { message: `the URL names no repository on ${host}`, hint: CLONE_URL, ...certainty };
+    return { message: `the URL specifies no repository on ${host}`, hint: CLONE_URL, ...certainty };
   if (/[?#]/.test(text) || PAGE.test(path) || (FLAT_HOSTS.has(host) && parts > 2))
-    return { message: 'the URL is that of a page in the repository', hint: CLONE_URL, ...certainty };
+    return { message: 'the URL points to a page in the repository', hint: CLONE_URL, ...certainty };
   if (/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(host))
     return {
       message: `in the cluster, ${host} is the pod that fetches, and not this computer`,
@@ -93,8 +93,8 @@ export function repositoryUrlProblem(text: string): RepositoryProblem | undefine
   const [, port] = /^[\w.-]+@[\w.-]+:(\d{2,5})\/[^/]+\/[^/]/.exec(text) ?? [];
   if (port !== undefined && !isPublic)
     return {
-      message: `Git reads ${port} in this form of URL as a folder, and not as a port`,
-      hint: `Write ssh://USER@${host}:${port}/PATH for a port, or ssh://USER@${host}/${port}/PATH for a folder.`,
+      message: `Git reads ${port} in this form of URL as a directory, and not as a port`,
+      hint: `Write ssh://USER@${host}:${port}/PATH for a port, or ssh://USER@${host}/${port}/PATH for a directory.`,
     };
 
   return text === text.trim() ? undefined : { message: 'the URL begins or ends with white space', hint: 'Remove it.' };

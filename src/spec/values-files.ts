@@ -69,7 +69,7 @@ function documentsOf(
     const message = `values file ${path} cannot be read: there is no such file`;
     const hint = item.startsWith(`${IMPORTED_VALUES_FOLDER}/`)
       ? 'Git ignores imported values until somebody has read them. Where the import ran, delete the .gitignore beside them, and commit them.'
-      : 'The path is relative to the file that names it.';
+      : 'The path is relative to the file that refers to it.';
     return none({ ...byRule('file-not-found'), message, hint });
   }
 
@@ -87,7 +87,7 @@ function documentsOf(
   } catch {
     return none({
       ...byRule('yaml-syntax'),
-      message: `values file ${path} has a merge key (\`<<\`) whose value is no map`,
+      message: `values file ${path} has a merge key (\`<<\`) whose value is not a map`,
     });
   }
 
@@ -101,6 +101,6 @@ function documentsOf(
   return none({
     ...byRule('invalid-value'),
     message: `values file ${path} has no map under \`${key}\``,
-    hint: 'After `#`, name a top-level key of that file.',
+    hint: 'After `#`, write a top-level key of that file.',
   });
 }

@@ -20,7 +20,7 @@ export function createFileLocks(options: FileLockOptions): LockStore {
       const folder = join(options.directory, toPathSegment(cluster));
       await makeFolder(folder, {
         mode: 0o700,
-        hint: 'Ichor keeps locks and journals there. Set XDG_STATE_HOME to a writable folder.',
+        hint: 'Ichor keeps locks and journals there. Set XDG_STATE_HOME to a writable directory.',
       });
       const path = join(folder, 'lock');
       const lock = await tryFileLock(path, owner, isOwnerGone(options));

@@ -59,7 +59,7 @@ const PAUSE_MS = 20;
 const LOCK_WAIT_MS = 30_000;
 
 async function whileLocked<Result>(path: string, task: () => Promise<Result>): Promise<Result> {
-  await makeFolder(dirname(path), { mode: 0o700, hint: 'Set XDG_STATE_HOME to a writable folder.' });
+  await makeFolder(dirname(path), { mode: 0o700, hint: 'Set XDG_STATE_HOME to a writable directory.' });
   const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
 

@@ -533,7 +533,7 @@ it('writes a file of configs that have something to mend, and marks it there', a
   const said = await ichor('import talosctl configs --to cluster.yaml'.split(' '));
   const text = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
 
-  expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('Errors to fix first') });
+  expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('Fix these errors first') });
   expect(said.stderr).toMatch(
     /endpoint: https:..10.0.4.11: a URL without a port means port 443.*service account tokens/,
   );

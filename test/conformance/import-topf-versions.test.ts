@@ -91,8 +91,8 @@ test('the configs are called the same only for a Talos minor whose defaults Icho
   const known = await imported({}, { talosVersion: NEWEST.patch });
   const later = await imported({}, { talosVersion: `1.${Number(NEWEST.minor.split('.')[1]) + 1}.0` });
 
-  expect(known.stderr).toMatch(/configs (are|mean) the same/);
-  expect(later.stderr).not.toMatch(/configs (are|mean) the same/);
+  expect(known.stderr).toMatch(/configs are (the same|equivalent)/);
+  expect(later.stderr).not.toMatch(/configs are (the same|equivalent)/);
   expect(later.stderr).toContain('does not know the defaults');
 });
 

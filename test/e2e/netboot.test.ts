@@ -76,7 +76,7 @@ describe('ichor export netboot', () => {
       '--output',
       'json',
     ]);
-    expect(stderr).toContain('w-2 has neither mac nor uuid: nothing is served to it');
+    expect(stderr).toContain('w-2 has neither mac nor uuid, so it gets no boot files');
     expect(code, stderr).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ v: 1, server, left: ['w-2'] });
 

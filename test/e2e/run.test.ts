@@ -136,7 +136,7 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
       ],
       [
         ['render', '.'],
-        ['. is a folder', 'hint:'],
+        ['. is a directory', 'hint:'],
       ],
     ];
     for (const [args, texts] of cases) {
@@ -239,8 +239,8 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
 
     expect(result.code, result.stdout).toBe(5);
     expect(result.stdout).toContain('unreachable');
-    expect(result.stdout).toContain('✗ cp-1 does not answer: 10.0.4.101:50000 times out');
-    expect(result.stdout).toContain('Check power, cable');
+    expect(result.stdout).toContain('✗ cp-1 is unreachable: 10.0.4.101:50000 times out');
+    expect(result.stdout).toContain("Check the machine's power, network cable");
     expect((await sandbox.run(['plan', ...world()])).code).toBe(5);
   });
 });

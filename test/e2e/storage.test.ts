@@ -39,7 +39,7 @@ it('check says how large an image the disk of a worker has room for', async () =
 
   expect(code, stdout).toBe(0);
   expect(stdout).toMatch(
-    /32\.0 GB .* may be too small for the images of workloads: .* an image above 11\.5 GB .*install-disk-tight/,
+    /29\.8 GiB\) may be too small for the images of workloads\. .* an image above 10\.8 GiB .*install-disk-tight/,
   );
 });
 
@@ -72,9 +72,9 @@ describe('one node with a volume for pods', () => {
     const healed = await status();
 
     expect(full.code).toBe(3);
-    expect(full.stdout).toMatch(/rtl8125b-2\.fw: extension realtek-firmware has it/);
+    expect(full.stdout).toMatch(/rtl8125b-2\.fw: the extension realtek-firmware provides it/);
     expect(full.stdout).toMatch(
-      /✗ disk pressure: cp-1 has DiskPressure: make the kubelet remove unused images earlier \(imageGCHighThresholdPercent: 70/,
+      /✗ disk pressure: cp-1 has DiskPressure\. Make the kubelet remove unused images earlier \(imageGCHighThresholdPercent: 70/,
     );
     expect(healed.stdout).toContain('✓ no node is low on disk: 1 of 1 nodes');
   });

@@ -221,7 +221,7 @@ describe('volumes of one node, one after another', () => {
     const back = await apply();
 
     expect(done.code, done.stderr).toBe(0);
-    expect(plan.stderr).toContain('u-data grows at the next boot, from 20.0 GB (18.6 GiB) to 30.0 GB (27.9 GiB)');
+    expect(plan.stderr).toContain('u-data grows at the next boot, from 20.0 GB to 30.0 GB');
     expect(back.code, back.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-data ready 30.0 GB (27.9 GiB) /dev/nvme1n1p1');
   });

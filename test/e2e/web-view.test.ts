@@ -134,7 +134,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
 
   test('the page follows the run of another process to its end, with no account and no other service', async () => {
     await go('clusters/home/runs');
-    await see('The journal has no run');
+    await see('This cluster has no recorded runs');
     await simulator.command({ machine: 'w-1', power: 'off' });
     const apply = sandbox.start(['apply', '--yes', '--world', simulator.world, '--node', 'cp-1']);
     onTestFinished(() => void apply.process.kill());
@@ -182,7 +182,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
 
     // The parts of the page refresh one by one.
     const overview = async () => ({
-      reports: (await page.locator('main').innerText()).match(/does not answer/g)?.length,
+      reports: (await page.locator('main').innerText()).match(/w-1 is unreachable/g)?.length,
       height: await page.evaluate('document.documentElement.scrollHeight'),
     });
     await expect.poll(overview, { timeout: 240_000 }).toEqual({ reports: 1, height: 800 });
@@ -216,7 +216,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       const response = await route.fetch({ headers: { ...route.request().headers(), 'if-none-match': '' } });
       await route.fulfill({ json: { ...(await response.json()), notes: [] } });
     });
-    await page.locator('.notes').getByText('w-1 does not answer').waitFor({ state: 'detached' });
+    await page.locator('.notes').getByText('w-1 is unreachable').waitFor({ state: 'detached' });
 
     expect(await fold('Doctor').innerText()).toContain('no further problem');
     expect(await fold('Doctor').getAttribute('open')).toBeNull();
@@ -357,7 +357,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     ui.process.kill('SIGINT');
 
     expect((await ui.ended).code).toBe(0);
-    await see('Ichor does not answer.');
+    await see('Ichor is unreachable.');
     const [origin = '', token = ''] = link.split('#token=');
     expect(tab.requests.filter((url) => !url.startsWith(origin) || url.replace(/#.*/, '').includes(token))).toEqual([]);
     expect(tab.faults).toEqual([]);

@@ -186,7 +186,9 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       expect(await ichor('secrets recipients a.yaml', { env })).toContain('with a new data key');
       expect(read('a.yaml')).not.toContain(own.recipient);
       expect(shell('sops decrypt a.yaml')).toBe('a: canary\n');
-      expect(await ichor(`secrets rotate a.yaml --age ${own.recipient}`, { code: 1 })).toContain('--age cannot name');
+      expect(await ichor(`secrets rotate a.yaml --age ${own.recipient}`, { code: 1 })).toContain(
+        '--age cannot specify',
+      );
 
       clone.write(rules({ age: own.recipient }));
       await ichor('secrets recipients a.yaml', { env });

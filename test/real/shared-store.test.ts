@@ -217,7 +217,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       await expect.poll(() => script(b), PATIENCE).toContain('talos.experimental.wipe');
       const tokens = [await token(a, 'one'), await token(b, 'other')] as const;
       link.cut(true);
-      expect(await script(b)).toContain('the store does not answer');
+      expect(await script(b)).toContain('the state store is unreachable');
       expect(await fetchConfig(b, tokens[1])).toBe('503');
 
       link.cut(false);

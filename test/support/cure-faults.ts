@@ -111,7 +111,7 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
   'boot-fails': {
     make: fault({ kind: 'boot-fails', talos: 'v1.13.9', message: 'read-only file system' }, RESTART),
     cause: 'boot-stuck',
-    byHand: /Remove its cause/,
+    byHand: /Fix the cause/,
     work: fault(HEAL),
     choose: /^ichor reboot/,
     confirm: 'reboot:cp-1',

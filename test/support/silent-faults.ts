@@ -156,7 +156,7 @@ export const SILENT_FAULTS: readonly SilentFault[] = [
   {
     name: "Talos' OOM controller kills a pod",
     alert: 'OutOfMemory',
-    says: /Talos' OOM controller has killed pods.*default\/db-0/,
+    says: /The Talos OOM controller killed pods.*default\/db-0/,
     prepare: database('/dev/sdc'),
     cause: (fleet) =>
       inject(

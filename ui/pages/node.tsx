@@ -144,7 +144,7 @@ function Pods({ path }: { readonly path: string }) {
         ['Since', ({ since }) => (since === undefined ? '-' : <RelativeTime at={since} />), 'tight wide'],
       ]}
       textOf={({ name, word, message }) => `${name} ${word} ${message}`}
-      empty={current === undefined ? (problem?.text ?? 'Loading…') : 'The node has no pod.'}
+      empty={current === undefined ? (problem?.text ?? 'Loading…') : 'The node has no pods.'}
     />
   );
 }

@@ -82,14 +82,14 @@ function tilesOfFile({
           ? 'none'
           : plan.tone === 'warning'
             ? 'pending'
-            : 'none known',
+            : 'none found',
       <a class="link" href={clusterLink(name, 'plan')}>
         {plan?.word}
       </a>,
     ],
     [
       'Last etcd backup',
-      backupAt === undefined ? 'none known' : <RelativeTime at={backupAt} />,
+      backupAt === undefined ? 'none found' : <RelativeTime at={backupAt} />,
       <a href={clusterLink(name, 'protection')}>
         <p class={backupSchedule?.tone === 'warning' ? 'caution' : 'link'}>{backupSchedule?.word}</p>
         <p>holds no volume data</p>

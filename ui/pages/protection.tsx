@@ -26,7 +26,7 @@ export function ProtectionPage({ cluster, hasFile }: { readonly cluster: string;
                 ['Location', ({ location }) => location, 'mono dim fill wide'],
               ]}
               textOf={({ source, location }) => `${source} ${location}`}
-              empty={place === undefined ? 'It is not known which backups there are.' : noBackups}
+              empty={place === undefined ? 'The list of backups is not available.' : noBackups}
             />
           )}
           {hasFile && volumes && (

@@ -39,7 +39,7 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
           textOf={({ title = '', command, commit = '', word, message }) =>
             `${title} ${command} ${commit} ${word} ${message}`
           }
-          empty="The journal has no run of this cluster. One appears here as soon as it starts."
+          empty="This cluster has no recorded runs. A run appears here as soon as it starts."
         />
       )}
     </Loaded>

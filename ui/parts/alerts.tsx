@@ -31,7 +31,7 @@ export function Alerts({ cluster }: { readonly cluster: string }) {
             ['Summary', ({ text }) => <Prose text={text} />, 'dim wide fill'],
           ]}
           textOf={({ name, word, text }) => `${name} ${word} ${text}`}
-          empty={`There has been no alert since ${dateTime(watchedSince)}, when Ichor began to watch.`}
+          empty={`There has been no alert since ${dateTime(watchedSince)}, when Ichor started watching.`}
         />
       )}
     </Loaded>

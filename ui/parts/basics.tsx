@@ -127,7 +127,7 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
             {began !== undefined && (
               <span class="dim">
                 {' '}
-                {began.mayBeOlder ? 'It was already so when Ichor started to watch, ' : 'It began '}
+                {began.mayBeOlder ? 'This was already the case when Ichor started watching, ' : 'It began '}
                 <RelativeTime at={began.since} />.
               </span>
             )}

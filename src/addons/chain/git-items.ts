@@ -82,7 +82,7 @@ export class GitItems {
 function sourceOf({ source, place, isFolder }: GitChart, checkout: string | undefined): ChartSource {
   if (isFolder !== true) return source;
   if (checkout === undefined)
-    throw new IchorError('invalid-input', `the chart of ${place} is a folder of the repository`, {
+    throw new IchorError('invalid-input', `the chart of ${place} is a directory of the repository`, {
       hint: 'Set `checkout` under `gitops` to a clone on this computer.',
     });
   return { ...source, chart: `${/^[./]/.test(checkout) ? '' : './'}${checkout}/${source.chart}` };

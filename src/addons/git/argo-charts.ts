@@ -92,7 +92,7 @@ function remoteChart(source: Fields): readonly Omit<Dependency, 'values'>[] | un
 
   const isDigest = version?.includes(':') === true;
   const unknown = [
-    ...(resolveInRepository('', path ?? '') === '' ? [] : [`the folder ${path} of its OCI artifact`]),
+    ...(resolveInRepository('', path ?? '') === '' ? [] : [`the directory ${path} of its OCI artifact`]),
     ...(isDigest ? ['the version of its digest'] : []),
   ];
 

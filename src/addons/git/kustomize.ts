@@ -186,7 +186,7 @@ export class Kustomize {
       const [outermost] = this.#open;
       const limit =
         this.#steps > MAX_STEPS ? `${MAX_STEPS} overlays and components` : `${MAX_DEPTH} levels of overlays`;
-      throw new IchorError('invalid-input', `the folder ${outermost || '.'} includes more than ${limit}`, {
+      throw new IchorError('invalid-input', `the directory ${outermost || '.'} includes more than ${limit}`, {
         hint: 'Use fewer levels, and include each component once.',
       });
     }

@@ -70,7 +70,7 @@ test.each([
   ['several charts for dns', TWO],
   ['needs the Secret other', fromSecret('other')],
   ['needs the version of its digest', release('one', 'digest: "sha256:ab"')],
-  ['needs the folder sub of its OCI artifact', application('path: sub', 'oci://a/all')],
+  ['needs the directory sub of its OCI artifact', application('path: sub', 'oci://a/all')],
 ])('a name is refused: %s', (why, files) => {
   expect(() => find(files)).toThrow(why);
 });

@@ -43,7 +43,7 @@ export function findNamedChart(wanted: WantedChart, repository: RepositoryCharts
   if (found === undefined)
     fail(
       `Git has no HelmRelease or Application ${[namespace, name].filter(Boolean).join('/')} with a chart`,
-      `Correct the name, or remove it from ${wanted.helmfile ?? 'its list'}. To name the chart yourself, ${itemAdvice(wanted, 'chart: CHART')}.`,
+      `Correct the name, or remove it from ${wanted.helmfile ?? 'its list'}. To specify the chart yourself, ${itemAdvice(wanted, 'chart: CHART')}.`,
     );
 
   if (second !== undefined)

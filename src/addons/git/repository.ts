@@ -139,7 +139,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     const why = limit.aborted ? 'it timed out after a minute' : messageOf(reason);
     const what = `git could not fetch ${options.repo} (${options.revision}): ${why}`;
     throw new IchorError('unreachable', withoutPassword(what), {
-      hint: 'With `checkout: FOLDER` Ichor reads a clone on this computer instead.',
+      hint: 'With `checkout: DIRECTORY` Ichor reads a clone on this computer instead.',
     });
   }
 }

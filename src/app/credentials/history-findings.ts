@@ -54,7 +54,7 @@ export function clientFindings(leaks: readonly Leak<LeakedKey>[]): readonly Find
       {
         severity: isAdmin ? 'error' : 'warning',
         rule: RULE,
-        message: `Git's history has ${what} that still opens the cluster of ${authority.file} (${committedAs([leak])})`,
+        message: `Git's history has ${what} that still gives access to the cluster of ${authority.file} (${committedAs([leak])})`,
         hint: `Anybody with a clone can use it, and a certificate cannot be revoked. Run \`ichor rotate ${authority.name}\`.`,
       },
     ];
@@ -69,7 +69,7 @@ export function unknownKeyFindings(leaks: readonly Leak<LeakedKey>[], bundles: r
   const kinds = unknown.map(({ found }) => found.what);
   const hint =
     bundles.length === 0
-      ? 'Ichor could read no secrets bundle, so it cannot tell whether they still open a cluster. Run `ichor secrets check --git` on a computer that has the key of the bundle.'
+      ? 'Ichor could read no secrets bundle, so it cannot tell whether they still give access to a cluster. Run `ichor secrets check --git` on a computer that has the key of the bundle.'
       : `None is a current secret of ${shortList(bundles)}, and none belongs to a valid client certificate of that cluster. If they were rotated, nothing is left to do. Replace any that is still in use.`;
 
   return [

@@ -19,12 +19,12 @@ export async function warnOfStoredValue(host: Host, file: string, key: string, v
   try {
     const sent = parseCredential(kind, value, `the value of ${key}`);
     if (kind === 'password' && /^[ \t]|[ \t]$/.test(sent))
-      host.say(`The value of ${key} begins or ends with white space, which counts as a part of the password.`);
+      host.say(`The value of ${key} begins or ends with white space, which becomes part of the password.`);
 
     if (kind === 'password' && !sent.includes('\n') && unwrapped(sent) !== sent.trim())
       sayWarning(
         host,
-        `the value of ${key} has quotes or a variable's name around it, which count as a part of the password\n  hint: Set it again with only the token.`,
+        `the value of ${key} has quotes or a variable's name around it, which become part of the password\n  hint: Set it again with only the token.`,
       );
   } catch (reason) {
     if (!(reason instanceof CredentialError)) throw reason;

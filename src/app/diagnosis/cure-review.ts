@@ -130,7 +130,7 @@ function obstacleOf(plan: Plan, own: readonly Fate[], [left]: readonly Left[]): 
   if (refusal !== undefined) return `That run would be refused: ${refusal.message}`;
 
   const open = openConsents(plan, 'required');
-  if (open.length > 0) return `That run also needs your consent to ${consentTokens(open).join(', ')}`;
+  if (open.length > 0) return `That run also asks you to confirm ${consentTokens(open).join(', ')}`;
   if (left !== undefined) return `Its plan leaves \`${settingName(left)}\` on ${left.node} for now: ${left.why}`;
 
   const isDone = own.length > 0 && own.every(({ step }) => step !== undefined);
@@ -161,7 +161,9 @@ function stepTexts(steps: readonly Step[]): readonly string[] {
 
 function stageTexts({ steps, path: stages = [] }: Plan): readonly string[] {
   const further = steps.some(isUpgrade) ? stages.slice(1) : [];
-  return further.map(({ part, version }) => `go on towards ${part === 'talos' ? 'Talos' : 'Kubernetes'} ${version}`);
+  return further.map(
+    ({ part, version }) => `continue the upgrade to ${part === 'talos' ? 'Talos' : 'Kubernetes'} ${version}`,
+  );
 }
 
 function settingTexts(differences: readonly Drift[]): readonly string[] {

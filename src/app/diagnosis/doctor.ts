@@ -60,7 +60,7 @@ export async function examine(
     image: podImages(cluster).test,
     nameServers: isProbing && hasFile ? nameServersOf(cluster) : [],
     onLeftover: (reason: unknown) =>
-      host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
+      host.say(`The test pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };
   const options = { clock, findings, onSecrets: host.redactor.add, probe: isProbing ? probe : undefined };
   const session = {

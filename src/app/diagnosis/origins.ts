@@ -123,6 +123,6 @@ async function withEditedObjects(evidence: Evidence, { sessions }: Sources, sign
     return { ...evidence, changedObjects: [...(evidence.changedObjects ?? []), ...edited] };
   } catch (reason) {
     signal.throwIfAborted();
-    return { ...evidence, unread: [...evidence.unread, `edits of Talos' objects: ${messageOf(reason)}`] };
+    return { ...evidence, unread: [...evidence.unread, `edits of Talos's objects: ${messageOf(reason)}`] };
   }
 }

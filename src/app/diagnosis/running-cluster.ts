@@ -104,13 +104,13 @@ function accessOf(
 }
 
 const THROUGH_ENDPOINT =
-  'each API server by itself: this computer reaches the control planes only through the endpoints';
+  'the individual API servers (this computer reaches the control planes only through the endpoints)';
 
 function controlPlanesOf({ nodes, silent }: Survey): readonly [ReachedNode, ...ReachedNode[]] {
   const [first, ...others] = nodes.filter(({ config }) => config.role === 'controlplane');
   if (first !== undefined) return [first, ...others];
   const reasons = silent.filter(({ role }) => role !== 'worker').map(({ name, why }) => `\n  ${name}: ${why}`);
-  throw new IchorError('unreachable', `only workers answer, and no control plane${reasons.join('')}`, {
+  throw new IchorError('unreachable', `workers are reachable, but no control plane is${reasons.join('')}`, {
     hint: 'Check their power and consoles, or pass the address of a control plane with --endpoints.',
   });
 }

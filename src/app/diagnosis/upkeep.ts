@@ -156,7 +156,7 @@ async function asFact<T>(listing: Promise<T>, source: string, { timeouts }: Upke
     return unread(
       reason instanceof IchorError
         ? reason.message
-        : `the store has not answered within ${LIST_TIMEOUT_MS / 1_000} seconds`,
+        : `the backup location has not answered within ${LIST_TIMEOUT_MS / 1_000} seconds`,
     );
   }
 }

@@ -24,7 +24,7 @@ test.each([
 });
 
 test('claims that cannot be listed stay unknown', async () => {
-  expect(await costsOf(CRASHING, refuse)).toEqual({ ...CRASHING, unread: ['Kubernetes: claims: refused'] });
+  expect(await costsOf(CRASHING, refuse)).toEqual({ ...CRASHING, unread: ['Kubernetes: PVCs: refused'] });
 });
 
 test('a healthy cluster is not asked for its claims', async () => {

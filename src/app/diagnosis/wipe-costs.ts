@@ -30,6 +30,6 @@ export async function withWipeCosts(
     return { ...evidence, nodes };
   } catch (reason) {
     signal.throwIfAborted();
-    return { ...evidence, unread: [...evidence.unread, `Kubernetes: claims: ${messageOf(reason)}`] };
+    return { ...evidence, unread: [...evidence.unread, `Kubernetes: PVCs: ${messageOf(reason)}`] };
   }
 }

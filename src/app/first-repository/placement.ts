@@ -77,7 +77,7 @@ const FRESH_START =
 /** A push sends every commit that the server lacks. `remote` is the one that has the repository's URL. */
 function objectionToPush(host: Host, clone: GitClone, remote: string | undefined): WithheldPush | undefined {
   if (remote === undefined) {
-    const hint = `If the repository's readers may see all of this clone, add the remote and push. Otherwise ${FRESH_START}.`;
+    const hint = `If everything in this clone may be published there, add the remote and push. Otherwise ${FRESH_START}.`;
     if (clone.hasCommit) {
       const why = 'this clone has no remote with that URL, and a push would publish its whole history';
       const all = committedInClear(host, clone.root, ['HEAD']);
@@ -91,7 +91,7 @@ function objectionToPush(host: Host, clone: GitClone, remote: string | undefined
   if (!clone.hasCommit) return undefined;
   if (clone.branch === undefined)
     return {
-      why: 'this clone is on no branch',
+      why: 'this clone is not on a branch',
       hint: 'Switch to `main`, which Flux will sync, before you commit and push.',
     };
 

@@ -62,8 +62,8 @@ export function takenName({ cwd }: Pick<Host, 'cwd'>, folder: string): string | 
 export function refuseOccupied(host: Pick<Host, 'cwd'>, folder: string): void {
   const taken = takenName(host, folder);
   if (taken !== undefined)
-    throw new IchorError('refused', `${taken} already exists, and a first repository needs that name`, {
-      hint: 'Nothing was written. Move it away. To sync a repository that you have, set `gitops` in the cluster file instead.',
+    throw new IchorError('refused', `${taken} already exists, and the new repository needs that path`, {
+      hint: 'Nothing was written. Move it away. To sync an existing repository, set `gitops` in the cluster file instead.',
     });
 }
 
@@ -113,7 +113,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
 export async function writeRepository(host: Host, { files, bundle }: FirstRepository): Promise<void> {
   const { cwd } = host;
   for (const [path, text] of files) {
-    await makeFolder(dirname(resolve(cwd, path)), { hint: 'Check the permissions of the folder.' });
+    await makeFolder(dirname(resolve(cwd, path)), { hint: 'Check the permissions of the directory.' });
     if (!(await createFile(resolve(cwd, path), text)))
       throw new IchorError('refused', `${path} already exists, so the repository is incomplete`, {
         hint: 'Remove the files that were written, and run the command again.',

@@ -91,7 +91,7 @@ function yamlFiles(folder: string, inner: string): readonly string[] {
 const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; readonly what: string }[] = [
   { file: /^talconfig\.ya?ml$/, importer: 'talhelper', what: 'a talhelper project' },
   { file: /^topf\.ya?ml$/, importer: 'topf', what: 'a topf project' },
-  { file: /^groups$/, importer: 'matchbox', what: 'the data folder of matchbox' },
+  { file: /^groups$/, importer: 'matchbox', what: 'the data directory of matchbox' },
   { file: /^Chart\.yaml$/, what: 'a talm project, whose templates need talm' },
   { file: /\.tf$/, what: 'a Terraform or OpenTofu project' },
   { file: /\.(j2|tmpl|tpl|tftpl)$/, what: 'a templated project, which only its own tools can render' },

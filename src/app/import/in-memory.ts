@@ -63,7 +63,7 @@ export async function importInMemory(given: Host, access: ClusterAccess): Promis
   const { cluster, understood = cluster, findings } = await loadFile(host, SOURCE, readFile);
   if (understood === undefined)
     throw new IchorError('failed', `Ichor cannot describe this cluster: ${findings[0]?.message}`, {
-      hint: '`ichor import cluster` shows all that it cannot take over.',
+      hint: '`ichor import cluster` lists everything that cannot be imported.',
     });
 
   const whyPartial = missingNodes.length === 0 ? undefined : `${missingNodes.join(', ')} did not answer`;

@@ -64,7 +64,7 @@ export async function listRegisteredNodes(access: ClusterAccess, planes: readonl
       if (nodes !== undefined) return { nodes, unread: [] };
     }
 
-    return { nodes: [], unread: [{ place, why: reasons[0] ?? 'no control plane answers' }] };
+    return { nodes: [], unread: [{ place, why: reasons[0] ?? 'no control plane is reachable' }] };
   };
   const [registered, members] = await Promise.all([
     ask('Kubernetes', ({ config }) => kubernetesNodes(access, config)),

@@ -54,14 +54,14 @@ it("the import finds every node's identity and disk from one endpoint, and moves
 });
 
 it('the import fails if there are no endpoints, or none answers', async () => {
-  await expect(importRunning(cluster, { endpoints: ['10.0.7.99'] })).rejects.toThrow('no endpoint answers');
+  await expect(importRunning(cluster, { endpoints: ['10.0.7.99'] })).rejects.toThrow('no endpoint is reachable');
   await expect(importRunning(cluster, { endpoints: [] })).rejects.toThrow('the talosconfig has no endpoints');
 });
 
 it('a powered-off node fails the import, unless `skipsUnreachable` skips it with a note', async () => {
   cluster.simulation.power('plain', 'off');
 
-  await expect(importRunning(cluster)).rejects.toThrow(/not every node answers:\n {2}plain: /);
+  await expect(importRunning(cluster)).rejects.toThrow(/some nodes are unreachable:\n {2}plain: /);
   const { text, notes } = await importRunning(cluster, { skipsUnreachable: true });
 
   expect(Object.keys(parse(text).nodes)).toEqual(['cp-1', 'gpu-1', 'gpu-2']);

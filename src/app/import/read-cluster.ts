@@ -127,7 +127,7 @@ function merged<Node extends ListedNode>(all: readonly Node[]): readonly Node[] 
  * down.
  */
 async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningNode[]): Promise<RunningAddons> {
-  let why = 'no control plane answers';
+  let why = 'no control plane is reachable';
   for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
     try {
       return await withKubernetes(access, config, ({ objects }) =>
@@ -216,12 +216,12 @@ async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNod
       {
         hint:
           access.otherWayIn?.() ??
-          'A control plane’s machine config or the secrets bundle gives access too: `ichor check FILE` prints the commands for either.',
+          'A control plane’s machine config or the secrets bundle also gives access. `ichor check FILE` prints the commands for either.',
         cause: first,
       },
     );
 
-  throw new IchorError(first.code, `no endpoint answers: ${silence ?? reasons.map(messageOf).join('; ')}`, {
+  throw new IchorError(first.code, `no endpoint is reachable: ${silence ?? reasons.map(messageOf).join('; ')}`, {
     hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
   });
 }
@@ -271,7 +271,7 @@ function missingNotes(missing: readonly SilentNode[], { skipsUnreachable }: Clus
   if (missing.length > 0 && !skipsUnreachable)
     throw new IchorError(
       'unreachable',
-      `not every node answers:${missing.map(({ name, why }) => `\n  ${name}: ${why}`).join('')}`,
+      `some nodes are unreachable:${missing.map(({ name, why }) => `\n  ${name}: ${why}`).join('')}`,
       {
         hint: 'Nothing was written. Bring these nodes back online, or omit them with --skip-unreachable.',
       },
@@ -280,7 +280,7 @@ function missingNotes(missing: readonly SilentNode[], { skipsUnreachable }: Clus
     kind: 'lost',
     place: name,
     what: 'the node',
-    reason: `it does not answer (${why}); add it to the file by hand`,
+    reason: `it is unreachable (${why}). Add it to the file by hand`,
   }));
 }
 
@@ -333,7 +333,7 @@ function nodeNotes({ hostname: place, isStaged, config }: RunningNode): readonly
             kind: 'check',
             place,
             what: extensions.join(', '),
-            reason: 'these extensions do not come from an Image Factory: check `image` before the next upgrade',
+            reason: 'these extensions do not come from an Image Factory. Check `image` before the next upgrade',
           } as const,
         ]
       : []),

@@ -86,7 +86,7 @@ async function load({ draft, configs }: NamedDraft, silent: readonly ListedNode[
       findings.find(({ severity }) => severity === 'error')?.message ?? 'it is invalid',
     );
 
-  if (cluster.endpoint.host.includes('/')) throw new IchorError('invalid-input', 'the endpoint is no plain URL');
+  if (cluster.endpoint.host.includes('/')) throw new IchorError('invalid-input', 'the endpoint is not a plain URL');
 
   // Fails now, and not during the examination, for an image that cannot be planned.
   wantedImages(cluster);
@@ -127,7 +127,7 @@ function bareDraft(all: readonly MachineConfig[]): NamedDraft {
   }
 
   const plane = all.find(({ role }) => role === 'controlplane');
-  if (plane === undefined) throw new IchorError('unreachable', 'no control plane answers');
+  if (plane === undefined) throw new IchorError('unreachable', 'no control plane is reachable');
 
   const release = (key: 'talos' | 'kubernetes'): string =>
     /^v\d+\.\d+\.\d+/.exec(versionsOf(plane)[key] ?? '')?.[0] ?? FALLBACK_VERSIONS[key];

@@ -34,7 +34,7 @@ export function readNamedTalosContext({ env, cwd }: Host, choice: ContextChoice)
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {
       hint:
         wayInFrom(cwd, '.') ??
-        'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
+        'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` shows how to use each.',
     });
 
   return readAs(cwd, file, TALOSCONFIG_KIND, () => chosenContext(readTextFile(resolve(cwd, file), file), file, choice));

@@ -44,7 +44,7 @@ export function topfFileOf(cwd: string, named: string): string {
   if (found !== undefined) return found;
 
   throw new IchorError('not-found', `there is no topf.yaml in ${named}`, {
-    hint: suggestImporter(cwd, named) ?? 'Pass the path of topf.yaml, or of its folder.',
+    hint: suggestImporter(cwd, named) ?? 'Pass the path of topf.yaml, or of its directory.',
   });
 }
 
@@ -123,7 +123,7 @@ function patchFiles(folder: string, above: readonly string[], seen = { entries: 
   if (seen.entries > MAX_ENTRIES)
     throw new IchorError(
       'invalid-input',
-      `${above[0] ?? folder} has more than ${MAX_ENTRIES.toLocaleString('en')} entries, the limit for a folder of patches`,
+      `${above[0] ?? folder} has more than ${MAX_ENTRIES.toLocaleString('en')} entries, the limit for a directory of patches`,
       {
         hint: 'Look for a link that leads out of the project.',
       },

@@ -52,14 +52,14 @@ export async function addressProblem(
   if (problem !== undefined) return problem;
   const [, owner] = owners.find(([known]) => known === ip) ?? [];
   if (owner !== undefined) return `${ip} is the address of ${owner}.`;
-  return (await isInUse(ip)) ? `A host answers at ${ip}.` : undefined;
+  return (await isInUse(ip)) ? `${ip} is already in use.` : undefined;
 }
 
 /** Why the gateway may be mistyped. That is no proof, since a router may drop every probe. */
 export async function gatewayDoubt({ gateway, nodes }: ClusterProposal, isInUse: IsInUse): Promise<string | undefined> {
   const current = new Set(nodes.flatMap(({ machine }) => machine.gateway ?? []));
   if (gateway === undefined || current.has(gateway) || (await isInUse(gateway))) return undefined;
-  return `the machines use ${[...current].join(' and ') || 'no gateway'}, and nothing answers at the gateway ${gateway}`;
+  return `the machines use ${[...current].join(' and ') || 'no gateway'}, and the gateway ${gateway} is unreachable`;
 }
 
 /** Addresses this close to each other count as one range. */

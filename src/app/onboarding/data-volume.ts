@@ -101,9 +101,9 @@ export function dataVolumeFields(node: NodeProposal, proposal: ClusterProposal):
 
 /** The features that store claims on the data volumes, and back them up. */
 export function localPathLines(proposal: ClusterProposal): readonly string[] {
-  const line = '  local-path: { install: true, default: true } # stores claims on the data volumes';
+  const line = '  local-path: { install: true, default: true } # stores PVCs on the data volumes';
   const backup = proposal.bucket
-    ? ['  volume-backup: { install: true } # saves the claims to the bucket every night']
+    ? ['  volume-backup: { install: true } # saves the PVCs to the bucket every night']
     : [];
 
   return hasLocalPath(proposal) ? ['features:', line, ...backup, ''] : [];

@@ -9,9 +9,9 @@ test('a scan that has skipped an installed machine names its secrets first, and 
 });
 
 test('a scan that has missed a machine names both reasons, and the wipe', () => {
-  expect(startOverHint([])).toMatch(/may be off, or the ISO has halted[^]*"Reset system disk"/);
+  expect(startOverHint([])).toMatch(/may be off, or may have halted[^]*"Reset system disk"/);
 });
 
 test('a scan that has skipped one machine may still have missed a halted one', () => {
-  expect(startOverHint([{ address: '10.0.4.11', why: 'it already has a machine config' }])).toMatch(/has halted/);
+  expect(startOverHint([{ address: '10.0.4.11', why: 'it already has a machine config' }])).toMatch(/have halted/);
 });

@@ -109,7 +109,7 @@ function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observati
   const running = (foreign ?? installed)?.version;
   const feed = releaseFeedFor(recipe);
   const ownFiles =
-    feed === undefined ? 'it comes from your own chart or manifests, which have no list of releases' : undefined;
+    feed === undefined ? 'it comes from your own chart or manifests, so Ichor cannot list its releases' : undefined;
   const inHelmfile = recipe.item?.helmfile && `its version is in ${recipe.item.helmfile}, so change it there`;
 
   return {

@@ -81,7 +81,7 @@ async function readGitHubReleases(
   ) {
     await response.body?.cancel();
     const advice = token === undefined ? 'set GH_TOKEN to a valid token to raise it' : 'try again later';
-    throw new IchorError('failed', `GitHub's rate limit is used up; ${advice}`);
+    throw new IchorError('failed', `GitHub's rate limit is exceeded, so ${advice}`);
   }
 
   const text = await textOf(response);

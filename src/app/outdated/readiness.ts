@@ -152,7 +152,7 @@ function whyUnplanned({ steps, held = [], findings }: Plan): string | undefined 
   if (all.some((step) => traitsOf(step).upgrades !== undefined)) return undefined;
 
   return findings.some(({ rule, severity }) => rule === 'leftover-addon' && severity === 'warning')
-    ? 'Ichor has installed add-ons here, and plans an upgrade only with the cluster file that lists them'
+    ? 'this cluster has add-ons installed by Ichor, so the check needs its cluster file'
     : 'the plan would hold this upgrade back for now';
 }
 
@@ -165,5 +165,5 @@ export function whyUnread({ nodes, kubernetes }: Observation): string | undefine
   const silent = nodes.filter(({ reached }) => reached.kind !== 'secure').map(({ node }) => node);
   if (silent.length > 0) return `${silent.join(', ')} did not answer as part of the cluster`;
 
-  return kubernetes.kind === 'unread' ? 'the Kubernetes API did not answer' : undefined;
+  return kubernetes.kind === 'unread' ? 'the Kubernetes API is unreachable' : undefined;
 }

@@ -25,7 +25,7 @@ export function untestedNotes(offer: NamedVersion, present: readonly NamedVersio
 }
 
 function newerThanIchor(title: string, version: string): string {
-  return `This Ichor was not tested with ${title} ${version}: read its release notes.`;
+  return `This version of Ichor was not tested with ${title} ${version}. Read the release notes before you upgrade.`;
 }
 
 function pairNotes({ name, version }: NamedVersion, kubernetes: string): readonly string[] {
@@ -34,13 +34,12 @@ function pairNotes({ name, version }: NamedVersion, kubernetes: string): readonl
 
   const addon = `${name} ${minorOf(version)}`;
   const known = releases.find((one) => minorOf(one.version) === minorOf(version));
-  if (known === undefined)
-    return [`${addon} is not in Ichor's tables, and counts as not tested: read which Kubernetes it supports.`];
+  if (known === undefined) return [`${addon} is unknown to Ichor. Check which Kubernetes versions it supports.`];
 
   const { kubernetesOldest: oldest, kubernetesNewest: newest } = known;
   const minor = minorOf(kubernetes);
   const untested = `${addon} is not tested with Kubernetes ${minor}`;
-  if (!isAtLeastMinor(minor, oldest)) return [`${untested}: it is made for ${oldest} or later.`];
+  if (!isAtLeastMinor(minor, oldest)) return [`${untested}. It requires ${oldest} or later.`];
 
-  return isAtLeastMinor(newest, minor) ? [] : [`${untested}: its project tests it up to ${newest}.`];
+  return isAtLeastMinor(newest, minor) ? [] : [`${untested}. Its maintainers test it up to ${newest}.`];
 }

@@ -28,11 +28,11 @@ test.each<[string, string, string, readonly string[]]>([
     [`Kubernetes ${NEXT_KUBERNETES}`, 'up to 1.36'],
   ],
   ['kubernetes', 'v1.37.3', flux('2.9.6'), ['flux 2.9 is not tested with Kubernetes 1.37']],
-  ['cilium', '1.21.0', cilium('1.20.6'), ["cilium 1.21 is not in Ichor's tables"]],
-  ['cilium', '1.20.6', `kubernetes: v1.32.13, ${cilium('1.19.12')}`, ['made for 1.33 or later']],
+  ['cilium', '1.21.0', cilium('1.20.6'), ['cilium 1.21 is unknown to Ichor']],
+  ['cilium', '1.20.6', `kubernetes: v1.32.13, ${cilium('1.19.12')}`, ['requires 1.33 or later']],
   ['flux', '2.10.1', `kubernetes: v1.37.3, ${flux('2.9.4')}`, []],
-  ['flux', '2.11.0', `kubernetes: v1.37.3, ${flux('2.9.4')}`, ["flux 2.11 is not in Ichor's tables"]],
-  ['flux', '2.10.1', flux('2.10.0'), ['made for 1.35 or later']],
+  ['flux', '2.11.0', `kubernetes: v1.37.3, ${flux('2.9.4')}`, ['flux 2.11 is unknown to Ichor']],
+  ['flux', '2.10.1', flux('2.10.0'), ['requires 1.35 or later']],
 ])('%s %s is offered to "%s" with the notes %j', async (name, version, variation, notes) => {
   expect(await updateTo(name, version, variation)).toMatchObject({
     compatible: version,

@@ -127,7 +127,7 @@ function kubernetesObstacle(kubernetes: string, other: Component, all: readonly 
     if (supportsKubernetes(file, kubernetes)) return undefined;
     const { compatible = file } = findUpdate(other, all);
     return supportsKubernetes(compatible, kubernetes)
-      ? `it needs the update to Talos ${compatible} first; run this command again after that`
+      ? `it needs the update to Talos ${compatible} first. Run this command again afterwards`
       : `Talos ${compatible} supports Kubernetes only up to ${kubernetesRange(compatible).newest}`;
   }
 

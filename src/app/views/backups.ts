@@ -22,10 +22,10 @@ const NOT_SCHEDULED = {
 } as const;
 
 const DAILY_ADVICE: Readonly<Record<Exclude<DailyBackups, 'taken'>, string>> = {
-  ci: 'Set `backup.to`: Ichor keeps no daily backup in CI.',
-  pod: 'Set `backup.to`: a daily backup would be lost with this pod.',
-  'no-key': 'Set `backup.to` and `backup.recipients`: Ichor has no age key to encrypt a daily backup.',
-  'no-file': 'Set `backup.to` in a cluster file: Ichor takes no daily backup with --talosconfig.',
+  ci: 'Ichor takes no daily backup in CI unless you set `backup.to`.',
+  pod: 'Set `backup.to`, because a daily backup would be lost with this pod.',
+  'no-key': 'Ichor has no age key to encrypt a daily backup. Set `backup.to` and `backup.recipients`.',
+  'no-file': 'Ichor needs a cluster file to take backups.',
 };
 
 /** Says what to set if a cluster without backup settings gets no daily backup from this computer. */
@@ -61,7 +61,7 @@ export function scheduleText(
     return (
       job ?? {
         ...NOT_SCHEDULED,
-        hint: 'Set `backup.every` and run `ichor watch`, unless a timer of your own runs `ichor backup`.',
+        hint: 'Set `backup.every` and run `ichor watch`, unless your own timer runs `ichor backup`.',
       }
     );
 
@@ -95,7 +95,7 @@ function jobText(cluster: Cluster): ScheduleText | undefined {
     return {
       word: 'left to your own job',
       tone: 'idle',
-      text: 'The cluster file leaves snapshots of etcd to a job that you deploy. Ichor does not know its schedule.',
+      text: 'The cluster file leaves etcd snapshots to a job that you deploy. Ichor does not know its schedule.',
     };
 
   const { schedule } = feature.options;
@@ -104,7 +104,7 @@ function jobText(cluster: Cluster): ScheduleText | undefined {
   return {
     word: 'scheduled in the cluster',
     tone: 'idle',
-    text: `A job in the cluster is set to take a snapshot of etcd ${when}.`,
+    text: `A job in the cluster is scheduled to take an etcd snapshot ${when}.`,
   };
 }
 

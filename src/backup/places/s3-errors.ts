@@ -16,9 +16,9 @@ export function isThrottled(status: number): boolean {
 
 /** The first pattern that matches Node's message gives the hint. */
 const CONNECTION_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/altnames|cert's (CN|list)/, "Set `backup.s3.endpoint` to a name in the store's certificate."],
-  [/has expired|not yet valid/, "Renew the store's certificate, or correct this computer's clock."],
-  [/certificate/, 'If the store has its own CA, specify its PEM file in `backup.s3.ca` or AWS_CA_BUNDLE.'],
+  [/altnames|cert's (CN|list)/, "Set `backup.s3.endpoint` to a name in the S3 server's certificate."],
+  [/has expired|not yet valid/, "Renew the S3 server's certificate, or correct this computer's clock."],
+  [/certificate/, 'If the S3 server has its own CA, specify its PEM file in `backup.s3.ca` or AWS_CA_BUNDLE.'],
   [
     /wrong version number|packet length too long/,
     'That port does not speak TLS. Check the scheme and port of the endpoint.',
@@ -27,16 +27,16 @@ const CONNECTION_HINTS: readonly (readonly [RegExp, string])[] = [
 
 /** The first pattern that matches the status and the error code gives the hint. */
 const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/^(429|503)/, 'The store is still throttling requests or unavailable after several retries. Try again later.'],
-  [/RequestTimeTooSkewed/, 'The clocks of this computer and the store differ. Correct the wrong one.'],
+  [/^(429|503)/, 'The S3 server is still throttling requests or unavailable after several retries. Try again later.'],
+  [/RequestTimeTooSkewed/, 'The clocks of this computer and the S3 server differ. Correct the wrong one.'],
   [/^507|Quota|StorageFull/, 'The bucket is full. Raise its quota, or run `ichor backup prune`.'],
-  [/InvalidObjectState/, 'The object is in an archive storage class. Restore it in the store first.'],
+  [/InvalidObjectState/, 'The object is in an archive storage class. Restore it to the standard class first.'],
   [
     /^30[17]|AuthorizationHeaderMalformed|InvalidRegion/,
     "Set the bucket's region in `backup.s3.region`, and check the endpoint.",
   ],
-  [/BadDigest/, 'The data was damaged on its way to the store. Run the command again.'],
-  [/^5/, "Check the store's health and its log."],
+  [/BadDigest/, 'The data was damaged on its way to the bucket. Run the command again.'],
+  [/^5/, "Check the S3 server's health and its log."],
 ];
 
 /** Converts an S3 failure to an Ichor error. The response body is omitted, since it may quote the access key and the signed request. */
@@ -76,6 +76,6 @@ function errorFromResponse(
     });
 
   return new IchorError('failed', `${location}: ${endpoint} answers ${answer}`, {
-    hint: hint ?? "Check the region, and that the endpoint is the store's S3 API, without the bucket's name.",
+    hint: hint ?? "Check the region, and that the endpoint is the server's S3 API, without the bucket's name.",
   });
 }

@@ -101,8 +101,8 @@ function requireCompleted(result: unknown, location: string): void {
   const fields = fieldsOf(result);
   if (textField(fields, 'etag')) return;
   const code = textField(fieldsOf(fields['Error']), 'Code') ?? 'no result';
-  throw new IchorError('failed', `${location}: the store did not complete the upload (${code})`, {
-    hint: 'Run the command again. If it fails again, check the health and the free space of the store.',
+  throw new IchorError('failed', `${location}: the S3 server did not complete the upload (${code})`, {
+    hint: 'Run the command again. If it fails again, check the health and the free space of the S3 server.',
   });
 }
 

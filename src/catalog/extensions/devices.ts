@@ -111,7 +111,7 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.11',
     arch: 'both',
     modulesNote:
-      'The module is hailo_pci and should load by itself; the README lists hailort. This is unconfirmed: start without listing a module, and check whether it loads.',
+      'The module is hailo_pci and should load automatically; the README lists hailort. This is unconfirmed: start without listing a module, and check whether it loads.',
     path: 'drivers/hailort',
   },
   {

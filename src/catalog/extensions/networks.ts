@@ -81,7 +81,7 @@ export const NETWORK_EXTENSIONS: readonly Extension[] = [
     purpose: 'Hyper-V KVP and VSS daemons',
     since: '1.14',
     arch: 'both',
-    modulesNote: 'List hv_utils if it is not loaded by itself.',
+    modulesNote: 'List hv_utils if it is not loaded automatically.',
     services: ['ext-hyperv-kvp', 'ext-hyperv-vss'],
     path: 'guest-agents/hyperv-guest-agent',
   },

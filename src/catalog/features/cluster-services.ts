@@ -49,7 +49,7 @@ export const SPEGEL: FeatureDefinition = {
     'Then remove the feature, which needs a reboot up to Talos 1.13.',
   ],
   notes: [
-    'Up to Talos 1.13 changing containerd’s configuration requires a reboot; from 1.14 on containerd restarts by itself.',
+    'Up to Talos 1.13 changing containerd’s configuration requires a reboot; from 1.14 on containerd restarts automatically.',
     'Spegel serves only images that a node already has, so the first pull still needs the registry.',
   ],
   source: `${GUIDES}/talos/latest/configure-your-talos-cluster/images-container-runtime/spegel`,

@@ -50,7 +50,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   files: (uses) => uses.slice(0, 1).map(ciliumPolicy),
   inCluster: `the ServiceAccount talos.dev/v1alpha1 with the role ${ROLE}, and talos-backup’s CronJob with an age public key; the private key stays outside the cluster`,
   removal: ['Remove the CronJob and the ServiceAccount first, then the feature.'],
-  stays: ['the CRD of Talos’ ServiceAccounts stays in the cluster, and the backups stay in their bucket'],
+  stays: ['the CRD of Talos’s ServiceAccounts stays in the cluster, and the backups stay in their bucket'],
   notes: [
     'These backups contain only the etcd snapshot. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` whenever they change.',
     `${LAST_RELEASE} cannot upload to some stores other than AWS (XAmzContentSHA256Mismatch): write \`install: { version: ${LATER_BUILD} }\` for them.`,
@@ -112,7 +112,7 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
   return [
     /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
       ...warning,
-      message: `talos-backup cannot reach the store at ${hostname}, because inside a pod that address is the pod itself`,
+      message: `talos-backup cannot reach the S3 server at ${hostname}, because inside a pod that address is the pod itself`,
       hint: 'Set `backup.s3.endpoint` to an address that pods can reach too.',
     },
     (install.version ?? LAST_RELEASE) === LAST_RELEASE &&

@@ -44,7 +44,7 @@ export const KUBE_VIP: FeatureDefinition = {
         })),
   inCluster: 'kube-vip on every control plane; until it runs, no node holds the VIP',
   removal: [
-    'Remove kube-vip first. The control plane config then enables Talos’ own VIP; the address is unreachable for a few seconds.',
+    'Remove kube-vip first. The control plane config then enables Talos’s own VIP; the address is unreachable for a few seconds.',
   ],
   notes: [
     'The address is `network.vip`. It requires a layer 2 link, so it does not work on a tailnet.',

@@ -43,7 +43,7 @@ export const LOCAL_PATH: FeatureDefinition = {
     },
     default: {
       kind: 'boolean',
-      brief: 'makes local-path the default StorageClass, and schedules pods with its claims on the feature’s nodes',
+      brief: 'makes local-path the default StorageClass, and schedules pods with its PVCs on the feature’s nodes',
     },
   },
   config: (use) => ({
@@ -191,7 +191,7 @@ function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
   return [
     {
       name: 'kustomization.yaml',
-      use: 'installs the provisioner: `kubectl apply -k FOLDER`, or the folder as an application of Argo CD or Flux',
+      use: 'installs the provisioner: `kubectl apply -k DIRECTORY`, or the directory as an application of Argo CD or Flux',
       document: kustomization,
     },
     {

@@ -88,7 +88,7 @@ export const LONGHORN: FeatureDefinition = {
     'Then remove Longhorn with its own uninstall job, which needs the setting deleting-confirmation-flag.',
     'Then remove the feature; an upgrade removes the extensions.',
   ],
-  stays: ['its CRDs stay in the cluster, and its data stays in each node’s volume or folder until you wipe it'],
+  stays: ['its CRDs stay in the cluster, and its data stays in each node’s volume or directory until you wipe it'],
   notes: [
     'Wait between nodes until every volume is healthy again.',
     'The kubelet is configured to delete unused images at 70 % disk usage: at 85 % the node has DiskPressure, and Longhorn then uses none of its disks.',
@@ -240,7 +240,7 @@ function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
     return [
       {
         ...byRule('longhorn-needs-volume'),
-        message: `Longhorn’s folder /var/lib/longhorn cannot be mounted into the kubelet of \`${node.name}\`: a patch has a KubeletConfig, and Talos refuses mounts beside it`,
+        message: `/var/lib/longhorn cannot be mounted into the kubelet of \`${node.name}\`, because Talos allows no extra mounts when a patch has a KubeletConfig`,
         hint: `Write that patch under \`machine.kubelet\`, which keeps the replicas where they are. A new Longhorn can use a volume instead: \`volumes: {longhorn: {disk: …}}\`, or the patch \`${directoryPatchText(name)}\`.`,
       },
     ];
@@ -252,7 +252,7 @@ function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
   return [
     {
       ...byRule('unknown-volume'),
-      message: `feature \`longhorn\` names volume \`${name}\`, which \`${node.name}\` does not have`,
+      message: `feature \`longhorn\` refers to volumeolume \`${name}\`, which \`${node.name}\` does not have`,
       hint:
         node.volumes.length === 0
           ? 'The node has no volumes.'

@@ -127,7 +127,7 @@ export const LLDPD: FeatureDefinition = {
 
 export const REGISTRY_MIRRORS: FeatureDefinition = {
   name: 'registry-mirrors',
-  title: 'Mirrors of image registries, also for Talos’ own images',
+  title: 'Mirrors of image registries, also for Talos’s own images',
   options: {
     mirrors: {
       kind: 'map',

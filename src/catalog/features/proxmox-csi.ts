@@ -174,7 +174,7 @@ function trustRemarks(use: FeatureUse): readonly FeatureRemark[] {
       : {
           rule: 'proxmox-csi-trust',
           severity: 'warning',
-          message: `the CSI driver does not get \`proxmox.${trust}\`, so it refuses a private certificate of ${url}, and no claim gets a volume`,
+          message: `the CSI driver does not get \`proxmox.${trust}\`, so it refuses a private certificate of ${url}, and no PVC gets a volume`,
           hint: cures,
         },
   ];

@@ -254,7 +254,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
   if (isHeadscale) {
     return key.startsWith('tskey-')
       ? wrong(
-          'is a Tailscale key, but `loginServer` names another server',
+          'is a Tailscale key, but `loginServer` points to another server',
           'Create a key on the Headscale server: headscale preauthkeys create --tags …',
         )
       : undefined;

@@ -74,7 +74,7 @@ export function lintVolumeBackupOptions(options: FeatureOptions): readonly Featu
     wrongClaim !== undefined && {
       ...error,
       option: 'exclude',
-      message: `\`exclude\` has \`${wrongClaim}\`, which names no PVC and no namespace`,
+      message: `\`exclude\` has \`${wrongClaim}\`, which is neither a PVC nor a namespace`,
       hint: 'Write NAMESPACE/NAME or NAMESPACE. A * stands for any text.',
     },
   ].filter((remark) => remark !== false);

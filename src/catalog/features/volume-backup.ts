@@ -42,7 +42,7 @@ export const VOLUME_BACKUP: FeatureDefinition = {
   lint: (use) => [...lintPrerequisites(use), ...lintVolumeBackupOptions(use.options)],
   isJudgedByRules: true,
   addon: addonOf,
-  inCluster: 'a CronJob for each node, which runs restic on the folders of local-path',
+  inCluster: 'a CronJob for each node, which runs restic on the directories of local-path',
   removal: ['Its CronJobs are deleted, so no further backup is taken.'],
   stays: [`the backups stay in their bucket, and need the password in ${VOLUME_BACKUP_PLACES.passwordFile}`],
   notes: [
@@ -91,7 +91,7 @@ function lintPrerequisites({ options, cluster }: FeatureUse): readonly FeatureRe
     hostname !== undefined &&
       cluster.isOwnHost?.(hostname) === true && {
         ...error,
-        message: `\`volume-backup\` cannot use the store at ${hostname}: for a pod that address is inside the cluster, so the backups would be lost with it`,
+        message: `\`volume-backup\` cannot use the S3 server at ${hostname}. For a pod, that address is inside the cluster, so the backups would be lost with it`,
         hint: 'Set `backup.s3.endpoint` to a store outside the cluster, such as a NAS, by an address that pods can reach.',
       },
     cluster.sharesNodeWith?.('local-path') !== true && {

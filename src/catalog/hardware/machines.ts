@@ -320,7 +320,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     group: 'nic',
     title: 'USB network adapters (ASIX, CDC) and modems',
     extensions: ['usb-modem-drivers'],
-    notes: ['List the driver when it does not load by itself: asix, ax88179_178a, cdc_ether, cdc_ncm.'],
+    notes: ['List the driver when it does not load automatically: asix, ax88179_178a, cdc_ether, cdc_ncm.'],
     source: EXTENSIONS,
   },
   {

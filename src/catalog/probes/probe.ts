@@ -125,7 +125,7 @@ export function describeProbe(probe: Probe): string {
     case 'gate':
       return `${probe.gate.what} is on the node; held back until ${probe.gate.until.map(describeCondition).join(', ')}`;
     case 'provisioner-path':
-      return `the ConfigMap ${probe.configMap} names the folder where ${probe.volume} is mounted`;
+      return `the ConfigMap ${probe.configMap} specifies the directory where ${probe.volume} is mounted`;
     case 'node-label':
       return `the Node has the label ${probe.anyOf.join(' or ')}`;
     case 'runtime-class':

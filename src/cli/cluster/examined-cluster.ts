@@ -68,13 +68,9 @@ export function refuseAccessConflicts(flags: FileFlags & AccessFlags): void {
     });
 
   if (talosconfig !== undefined && file !== undefined)
-    throw new IchorError(
-      'invalid-input',
-      `--talosconfig takes the place of the cluster file, but ${file} was specified too`,
-      {
-        hint: 'Specify only one of them.',
-      },
-    );
+    throw new IchorError('invalid-input', `--talosconfig cannot be combined with the cluster file ${file}`, {
+      hint: 'Specify only one of them.',
+    });
 }
 
 /** Loads the cluster file. If there is none, the error names --talosconfig. */
@@ -88,8 +84,8 @@ function nameTalosconfig(context: IchorContext, reason: unknown): never {
   const path = defaultTalosconfig(context);
   const way =
     path === undefined
-      ? 'To look at a running cluster without one, add --talosconfig FILE.'
-      : `Add --talosconfig ${shellWord(path)} to look at the cluster that talosctl uses.`;
+      ? 'To examine a running cluster without one, add --talosconfig FILE.'
+      : `Add --talosconfig ${shellWord(path)} to examine the cluster that talosctl uses.`;
   throw new IchorError(reason.code, reason.message, { hint: `${way} ${reason.hint}` });
 }
 

@@ -28,7 +28,7 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
     if (kind === undefined || fields === undefined) return otherMinorAnswers(head, minor);
 
     const lines = [
-      `A document of Talos ${minor}${kind.named ? '; a config can have several, with different names' : ''}.`,
+      `A Talos ${minor} config document${kind.named ? '. A config can have several, with different names' : ''}.`,
       ...fields.map(({ key }) => `${key}: ${fieldFacts(head, [key], minor)?.type ?? 'anything'}`),
     ];
 
@@ -41,7 +41,7 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
 
   const lines = [
     `${facts.type}${facts.values.length === 0 ? '' : `: ${facts.values.join(', ')}`}.`,
-    `In Talos ${facts.since}${facts.since === '1.11' ? ' or before' : ''} and later; patches: ${facts.merge}.`,
+    `In Talos ${facts.since}${facts.since === '1.11' ? ' or before' : ''} and later. Patches: ${facts.merge}.`,
     ...(facts.keys.length === 0 ? [] : [`Keys: ${facts.keys.join(', ')}.`]),
   ];
 
@@ -60,7 +60,7 @@ function otherMinorAnswers(kind: string, minor: TalosMinor): readonly Answer[] {
     {
       kind: 'document',
       title: kind,
-      lines: [`This document exists ${when}; Talos ${minor} rejects it. \`--talos v${first}.0\` shows its fields.`],
+      lines: [`This document exists ${when}, so Talos ${minor} rejects it. \`--talos v${first}.0\` shows its fields.`],
     },
   ];
 }

@@ -72,7 +72,7 @@ async function onSecondDisk(
   if (!selectsNoDisk) return undefined;
 
   const isChosen = await prompts.select(`Data volume on ${diskSummary(spare.disk)}`, [
-    ['No, leave that disk as it is', false],
+    ['No, leave that disk unchanged', false],
     ['Yes, overwrite that disk', true],
   ]);
   if (!isChosen) return undefined;
@@ -137,5 +137,5 @@ function installDiskNote({ devPath }: ObservedDisk): string {
 }
 
 function missingVolumeNote(node: string): string {
-  return `Unlike other nodes, ${node} has no volume \`${LOCAL_PATH_VOLUME}\`, so its PVCs would be stored on EPHEMERAL. Add that volume to its entry before you run \`ichor apply\`. Adding it to the install disk later takes a wipe.`;
+  return `Unlike other nodes, ${node} has no volume \`${LOCAL_PATH_VOLUME}\`, so its PVCs would be stored on EPHEMERAL. Add that volume to its entry before you run \`ichor apply\`. Adding it to the install disk later requires a wipe.`;
 }

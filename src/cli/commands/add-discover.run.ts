@@ -75,7 +75,7 @@ export async function nodeFromMachine(context: IchorContext, cluster: Cluster, r
 
   if (flags.disk === undefined) announceDisk(context, node);
   if (keepsAddress(node)) say(context, DHCP_NOTE);
-  else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
+  else if (node.address !== proposed.address) say(context, `${node.address} must be outside your DHCP pool.`);
 
   return withAnnouncedVolume(context, await fileEntry(context, cluster, node, entry), { cluster, machine, prompts });
 }
@@ -175,9 +175,13 @@ async function entryWithDisk(
     throw new IchorError('invalid-input', message, { hint: `Nothing was written. ${hint}` });
   }
 
-  throw new IchorError('invalid-input', `${node.name} inherits an install disk that rules out ${chosen.disk.devPath}`, {
-    hint: 'Nothing was written. Correct the patch or class that selects the disk; `ichor discover` shows the selectors.',
-  });
+  throw new IchorError(
+    'invalid-input',
+    `${node.name} inherits an install disk selector that excludes ${chosen.disk.devPath}`,
+    {
+      hint: 'Nothing was written. Correct the patch or class that selects the disk. `ichor discover` shows the selectors.',
+    },
+  );
 }
 
 /** Returns the new node with all that it inherits. The result is undefined if the file cannot be understood, which the caller reports later. */
@@ -228,9 +232,9 @@ function announceDisk(context: IchorContext, node: NodeProposal): void {
   if (!lacksDisk(node)) return;
 
   const best = proposedDisk(node.machine, 'best-disk');
-  const flagHint = best === undefined ? '' : ` Or add --used-disks, which takes ${best.disk.devPath}.`;
+  const flagHint = best === undefined ? '' : ` Or add --used-disks to install on ${best.disk.devPath}.`;
   throw new IchorError('refused', noDiskMessage([node.machine]), {
-    hint: `Nothing was written. Specify the disk with --disk; \`ichor discover\` shows the selectors.${flagHint}`,
+    hint: `Nothing was written. Specify the disk with --disk. \`ichor discover\` shows the selectors.${flagHint}`,
   });
 }
 
@@ -270,7 +274,7 @@ async function chooseMachine({ machines, skipped }: Scan, prompts: Prompts | und
 
   if (second === undefined) return first;
   if (prompts === undefined)
-    throw new IchorError('invalid-input', `${machines.length} machines wait`, {
+    throw new IchorError('invalid-input', `${machines.length} machines are waiting`, {
       hint: 'Choose one with --discover --mac MAC.',
     });
 

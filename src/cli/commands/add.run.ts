@@ -28,7 +28,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
     return isScanRequested ? listNewMachines(context, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
     throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
-      hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. For another node, choose another name.`,
+      hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. To add a node, choose a different name.`,
     });
 
   const mac = chooseMac(flags, waiting);
@@ -97,7 +97,7 @@ function chooseMac({ mac }: AddFlags, waiting: readonly Timeline[]): string | un
   const [only, ...others] = waiting;
   if (others.length === 0) return only?.mac;
 
-  throw new IchorError('invalid-input', `${waiting.length} machines wait`, {
+  throw new IchorError('invalid-input', `${waiting.length} machines are waiting`, {
     hint: 'Choose a machine with --mac. `ichor add` lists the waiting machines.',
   });
 }

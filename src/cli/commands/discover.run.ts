@@ -54,7 +54,10 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     return await writeDiscoveredAddresses(this, flags, { cluster, subnet, machines });
   if (flags.output === 'json') return printJson(this, { subnet, machines });
 
-  print(this, machines.length === 0 ? `Nothing answers on port 50000 in ${subnet}.` : renderMachines(machines));
+  print(
+    this,
+    machines.length === 0 ? `No Talos machine was found in ${subnet} (port 50000).` : renderMachines(machines),
+  );
 }
 
 function unscannableSubnetError(subnet: string | undefined): IchorError {

@@ -65,9 +65,9 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
     await writeJsonFile(this, flags.report, { causes, ...evidence });
     const secrets =
       evidence.isTalosReader === true
-        ? ". Without the role os:admin, Ichor does not know the cluster's secrets and cannot hide them there, so read it before you share it"
-        : ", and none of the cluster's secrets";
-    say(this, `Wrote ${flags.report}. It has addresses, names and log lines${secrets}.`);
+        ? ". Without the role os:admin, Ichor cannot redact the cluster's secrets, so review the report before you share it"
+        : ", but none of the cluster's secrets";
+    say(this, `Wrote ${flags.report}. It contains addresses, names and log lines${secrets}.`);
   }
 
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
@@ -131,12 +131,13 @@ function explainText(context: IchorContext, { output }: DoctorFlags, text: strin
   }
 
   const parts = [...rules.map((rule) => renderRule(rule, stdoutColours(context))), ...symptoms.map(renderSymptom)];
-  if (parts.length > 1) parts.unshift('The message fits several faults. Check which one you have before you fix it.');
+  if (parts.length > 1)
+    parts.unshift('This message has several possible causes. Check which one applies before you fix it.');
   if (parts.length > 0) return printProse(context, parts.join('\n\n'));
 
   throw new IchorError('not-found', 'the doctor does not know this message', {
     hint: COMPUTER.test(text)
-      ? 'It names a path or program that Talos does not have. Look for the cause on the computer, or in the container, that printed it.'
+      ? 'It mentions a path or program that Talos does not have. Look for the cause on the computer, or in the container, that printed it.'
       : 'Pass the whole line, with the name of the program that printed it. For a boot screen, use `ichor doctor netboot WORDS`. Without a message, `ichor doctor` examines the cluster.',
   });
 }

@@ -43,7 +43,7 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
     throw new IchorError('not-found', `Ichor does not know ${JSON.stringify(term)}`, {
       hint: nodes.includes(term)
         ? `It is a node: \`ichor explain ${shellWord(term)} PATH\` shows where a value of its config comes from.`
-        : '`ichor explain LIST` lists what is known: keys, rules, consents, features, hardware, extensions, arguments or documents.',
+        : '`ichor explain LIST` lists the known terms. LIST is keys, rules, consents, features, hardware, extensions, arguments or documents.',
     });
   }
 
@@ -128,7 +128,7 @@ const MAX_VALUE_LENGTH = 240;
 /** Truncates long values such as certificates, which would fill the screen once per layer. */
 function truncateValue(value: string | undefined): string | undefined {
   if (value === undefined || value.length <= MAX_VALUE_LENGTH) return value;
-  return `${value.slice(0, MAX_VALUE_LENGTH - 40)}… (${value.length} characters; --output json has them all)`;
+  return `${value.slice(0, MAX_VALUE_LENGTH - 40)}… (${value.length} characters, all shown by --output json)`;
 }
 
 const MERGE_WORDS = {

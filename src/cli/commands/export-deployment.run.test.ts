@@ -103,7 +103,7 @@ test('with --talosconfig the pods mount the client configs, and need no key', as
 
 test.each([
   ['--talosconfig reader --apply', 'cannot be combined with --talosconfig'],
-  ['--talosconfig reader cluster.yaml', 'takes the place of the cluster file'],
+  ['--talosconfig reader cluster.yaml', 'cannot be combined with the cluster file'],
   ['--kubeconfig reader', 'no effect without --talosconfig'],
   ['--test-alert', 'exits at once'],
   ['--heartbeat https://ping.example/5f0c', 'is a secret'],

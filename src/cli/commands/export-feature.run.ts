@@ -55,7 +55,7 @@ function requireFeatureFiles(cluster: Cluster, name: string): readonly FeatureFi
 
   const others = names.filter((other) => featureFiles(cluster, other).length > 0);
   throw new IchorError('invalid-input', `feature ${name} has no files to write`, {
-    hint: `\`ichor explain ${name}\` says what it needs${others.length === 0 ? '' : `; files can be exported for ${others.join(', ')}`}.`,
+    hint: `\`ichor explain ${name}\` shows what it needs${others.length === 0 ? '' : `. Files can be exported foror ${others.join(', ')}`}.`,
   });
 }
 
@@ -73,6 +73,6 @@ function renderFeatureFile(feature: string, { name, use, document }: FeatureFile
 function refuseOverwritingUserFile(path: string, shown: string): void {
   if (!existsSync(path) || readTextFile(path, shown).includes(GENERATED_HEADER)) return;
   throw new IchorError('refused', `${shown} already exists, and was not written by Ichor`, {
-    hint: 'Nothing was written. Choose another folder, or move the file away.',
+    hint: 'Nothing was written. Choose another directory, or move the file away.',
   });
 }

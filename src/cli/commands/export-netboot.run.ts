@@ -37,7 +37,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const left = selected.filter((node) => !nodes.includes(node)).map(({ name }) => name);
   if (nodes.length === 0)
     throw new IchorError('invalid-input', `no node of ${cluster.file} can be identified at boot`, {
-      hint: 'Give each node its `mac`: `ichor discover` lists the MACs of machines in maintenance mode.',
+      hint: 'Give each node its `mac`. `ichor discover` lists the MACs of machines in maintenance mode.',
     });
 
   const server = resolveServerUrl(flags, nodes);
@@ -53,7 +53,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     if (config.length > 0 && image.secureboot)
       say(
         this,
-        `warning: ${node.name} boots with Secure Boot, which ignores external kernel arguments: add the arguments from \`ichor serve config\` to its image.kernelArgs`,
+        `warning: ${node.name} boots with Secure Boot, which ignores external kernel arguments. Add the arguments from \`ichor serve config\` to its image.kernelArgs`,
       );
 
     targets.push(
@@ -85,7 +85,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
 
   print(
     this,
-    `Wrote ${written.length} files for ${counted(targets.length, 'node')} to ${flags.to}; README.md there explains where each file goes.`,
+    `Wrote ${written.length} files for ${counted(targets.length, 'node')} to ${flags.to}. README.md there explains where each file goes.`,
   );
 }
 
@@ -106,18 +106,18 @@ async function warn(
     for (const { old, exported, by } of sameMachines(files, await readOtherMatchboxGroups(folder, files)))
       say(
         context,
-        `warning: ${join(flags.to, old)} already exists and selects the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,
+        `warning: ${join(flags.to, old)} already exists and selects the same machine as ${exported} (${by}). Remove that file, or matchbox may use the old group.`,
       );
 
   for (const name of left)
     say(
       context,
-      `warning: ${name} has neither mac nor uuid${flags.for === 'matchbox' ? ' nor serial' : ''}: nothing is served to it`,
+      `warning: ${name} has neither mac nor uuid${flags.for === 'matchbox' ? ' nor serial' : ''}, so it gets no boot files`,
     );
 
   for (const { kind, path, why } of new PublicFolder(folder).withheld())
     if (kind === 'keys')
-      say(context, `warning: ${join(flags.to, path)} ${why}: anyone who can reach the server can download it`);
+      say(context, `warning: ${join(flags.to, path)} ${why}. Anyone who can reach the server can download it`);
 
   if (server.startsWith('https:'))
     say(context, `warning: ${server}: iPXE does not support HTTPS on BIOS, or in builds from before 2026`);
@@ -127,7 +127,7 @@ async function warn(
 async function configServerArguments(context: IchorContext, cluster: Cluster, url: string): Promise<readonly string[]> {
   const origin = serverOrigin(url, '--config-server');
   if (origin.startsWith('http:')) {
-    say(context, `warning: ${origin} does not use TLS: anyone on the network can read the keys of the cluster`);
+    say(context, `warning: ${origin} does not use TLS, so anyone on the network can read the keys of the cluster`);
     return configArguments(origin);
   }
   return configArguments(origin, decodePem((await openBundle(context, cluster)).certs.os.crt));

@@ -34,7 +34,7 @@ export async function runExportRenovate(this: IchorContext, flags: FileFlags): P
 
   const unset = unsetVersions(cluster).map(({ path, comment }) => `  ${path.join('.')}  ${comment}`);
   const advice =
-    'Renovate cannot update a version that the file leaves out. Unless your GitOps repository sets it, add each with its comment; `ichor outdated` shows what runs:';
+    'Renovate cannot update versions that are not in the file. `ichor outdated` shows the running versions. Add these lines, unless your GitOps repository sets them:';
   if (unset.length > 0) say(this, [advice, ...unset].join('\n'));
 }
 

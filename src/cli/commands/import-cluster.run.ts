@@ -35,7 +35,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const input = await readCluster(
     talosconfigAccess(this, environment, chosen, { ...flags, skipsUnreachable: flags.skipUnreachable }),
   );
-  say(this, `Read ${counted(input.configs.length, 'node')}; nothing was changed on them.`);
+  say(this, `Read ${counted(input.configs.length, 'node')} without changing anything.`);
   const placed = proxmox && (await withVirtualMachines(input.configs, proxmox, this.signal));
   const report = await writeImport(this, flags, {
     ...input,
@@ -46,7 +46,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   if (report.findings.length === 0)
     say(
       this,
-      `\nNext: \`ichor plan${to === defaultFile(this.cwd) ? '' : ` -f ${shellWord(to)}`}\` should have nothing to do.`,
+      `\nNext: \`ichor plan${to === defaultFile(this.cwd) ? '' : ` -f ${shellWord(to)}`}\` should show no changes.`,
     );
 
   endImport(report);

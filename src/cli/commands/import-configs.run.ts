@@ -96,7 +96,7 @@ export async function refuseUnwritable(
 function bundleNote(missing: string | undefined): ImportNote {
   const reason =
     missing === undefined
-      ? 'the secrets are not in the cluster file; --secrets-to extracts them from the configs as a bundle, and encrypts the values of `variables` too'
+      ? 'the cluster file contains no secrets. Add --secrets-to to extract them into a bundle and to encrypt the values of `variables`'
       : `put the cluster’s own bundle at this path, because these configs lack some of its secrets: ${missing}`;
   return { kind: 'check', place: 'secrets', what: DEFAULT_SECRETS, reason };
 }

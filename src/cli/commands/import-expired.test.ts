@@ -19,7 +19,7 @@ test.each<[string, Date, Record<string, string>, RegExp]>([
     /expired on 2024-01-01[^]*`ichor import talosctl cp\.yaml /,
   ],
   ['has expired, alone', LONG_AGO, {}, /expired on 2024-01-01[^]*machine config or the secrets bundle/],
-  ['is valid', new Date(), { 'cp.yaml': CONFIG }, /no endpoint answers/],
+  ['is valid', new Date(), { 'cp.yaml': CONFIG }, /no endpoint is reachable/],
 ])('`import cluster` names the reason if no node accepts a talosconfig that %s', async (_, now, files, expected) => {
   const node = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   const folder = new CommandFolder();

@@ -57,7 +57,7 @@ export async function runImportLive(
     // A config applied in try mode may be a mistake that the node is about to roll back.
     await refuseDuringTry({ name: node, session, options }, 'nothing is imported from it');
     const active = await readActiveMachineConfig(session, options);
-    if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
+    if (active === undefined) throw new IchorError('failed', `${node} has no machine config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };
   });
 

@@ -22,11 +22,11 @@ import { expectFile } from '../../app/project/other-files.ts';
 import { refuseExisting } from './import-target.ts';
 
 export async function runImportMatchbox(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
-  expectFile(this.cwd, path, { what: 'a matchbox data folder', kinds: [] });
+  expectFile(this.cwd, path, { what: 'a matchbox data directory', kinds: [] });
   const folder = resolve(this.cwd, path);
   if (!existsSync(join(folder, 'groups')) || !statSync(join(folder, 'groups')).isDirectory())
-    throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
-      hint: suggestImporter(this.cwd, path) ?? 'Specify the folder that matchbox uses as -data-path.',
+    throw new IchorError('not-found', `${path} is not a matchbox data directory: it has no groups/`, {
+      hint: suggestImporter(this.cwd, path) ?? 'Specify the directory that matchbox uses as -data-path.',
     });
 
   const files = ['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name));
@@ -46,7 +46,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
       kind: 'lost',
       place: `groups/${id}.json`,
       what: 'the machine',
-      reason: 'the config that it boots with is not in this folder',
+      reason: 'the config that it boots with is not in this directory',
     }));
   const notes = [
     ...read.notes,
@@ -63,7 +63,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     await writeImport(this, flags, {
       configs,
       sources,
-      source: 'the data folder of matchbox',
+      source: 'the data directory of matchbox',
       secrets: read.secrets,
       notes,
     }),
@@ -77,7 +77,7 @@ function servedConfigs(paths: readonly string[]): readonly ImportNote[] {
     place,
     what: 'a machine config',
     reason:
-      'matchbox serves it to anyone, including the cluster’s keys: remove it once Ichor manages the nodes, and rotate the secrets',
+      'matchbox serves it to anyone, including the cluster’s keys. Remove it once Ichor manages the nodes, and rotate the secrets',
   }));
 }
 

@@ -139,7 +139,7 @@ export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags):
     })
     .join('');
   throw new IchorError('refused', `values from encrypted files would be unencrypted in the cluster file:${list}`, {
-    hint: 'Run the command again with --reveal. Before you commit the file, replace each secret in a patch with `${NAME}` and an entry under `variables`. Keys such as `name`, `endpoint` and `address` take no reference: to hide those, keep the file private.',
+    hint: 'Run the command again with --reveal. Before you commit the file, replace each secret in a patch with `${NAME}` and an entry under `variables`. Keys such as `name`, `endpoint` and `address` accept no reference. To hide those, keep the file private.',
   });
 }
 
@@ -169,7 +169,7 @@ function summary(report: ImportReport, file: string | undefined): string {
   else if (equivalent > 0)
     lines.push(
       '',
-      `${changed.length > 0 ? 'Otherwise the' : 'The'} machine configs mean the same as before. \`--output json\` lists ${counted(equivalent, 'difference')} of form.`,
+      `${changed.length > 0 ? 'Otherwise the' : 'The'} machine configs are equivalent to the old ones. \`--output json\` lists ${counted(equivalent, 'difference')} in notation.`,
     );
 
   if (differences.length === 0 && (notCompared ?? comparedInPart) === undefined)
@@ -187,7 +187,7 @@ function summary(report: ImportReport, file: string | undefined): string {
   if (errors.length > 0)
     lines.push(
       '',
-      'Errors to fix first. Those in the cluster file are marked `# Fix: …`; `ichor check` lists them all:',
+      'Fix these errors first (`ichor check` lists them, and the cluster file marks them with `# Fix: …`):',
       ...new Set(errors.map(errorLine)),
     );
 
@@ -204,7 +204,7 @@ function encryptedLines(notes: readonly ImportNote[]): readonly string[] {
 
   return [
     '',
-    'Encrypted, since these values may hold secrets:',
+    'Encrypted because they may contain secrets:',
     ...rows.map(({ name, what }) => `  ${name.padEnd(width)}  ${what}`),
     ...new Set(encrypted.map(({ reason }) => reason)),
   ];

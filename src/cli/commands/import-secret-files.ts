@@ -120,12 +120,12 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
   if (age !== undefined) return onlyFor(age, rule);
   if (rule !== undefined) return rule;
   throw new IchorError('secret-unavailable', `${file} cannot be encrypted: no .sops.yaml rule matches its path`, {
-    hint: 'Run the command again with --own-key: it encrypts for your age key, and creates one if you have none. Or give a public key with --age age1…, or write a .sops.yaml (docs/guide/secrets.md).',
+    hint: 'Run the command again with --own-key to encrypt for your age key, which is created if needed. Or pass a public key with --age age1…, or write a .sops.yaml (docs/guide/secrets.md).',
   });
 }
 
 function alreadyExistsError(file: string): IchorError {
   return new IchorError('refused', `${file} already exists`, {
-    hint: 'Ichor never overwrites secrets. Move the file away, or import into another folder.',
+    hint: 'Ichor never overwrites secrets. Move the file away, or import into another directory.',
   });
 }

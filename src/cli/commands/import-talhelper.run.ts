@@ -195,7 +195,7 @@ function findTalconfig(context: IchorContext, path: string): string {
   if (found !== undefined) return found;
 
   throw new IchorError('not-found', `there is no talconfig.yaml in ${path}`, {
-    hint: suggestImporter(context.cwd, path) ?? 'Pass the path of talconfig.yaml, or of its folder.',
+    hint: suggestImporter(context.cwd, path) ?? 'Pass the path of talconfig.yaml, or of its directory.',
   });
 }
 
@@ -205,7 +205,7 @@ function namedFiles(context: IchorContext, names: readonly string[] | undefined)
     const path = resolve(context.cwd, name);
     if (existsSync(path)) return path;
     throw new IchorError('not-found', `there is no file ${name}`, {
-      hint: 'Paths of --env-file and --secret-file are relative to the current folder, as in talhelper.',
+      hint: 'Paths of --env-file and --secret-file are relative to the current directory, as in talhelper.',
     });
   });
 }

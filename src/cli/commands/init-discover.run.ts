@@ -174,11 +174,11 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
 
 function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Record<'file' | 'secrets', string>>): void {
   if (!existsSync(resolve(cwd, dirname(file))))
-    throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
+    throw new IchorError('invalid-input', `the directory of ${file} does not exist`);
   if (existsSync(resolve(cwd, file))) throw fileExists(cwd, file);
   if (existsSync(resolve(cwd, secrets)))
     throw new IchorError('refused', `${secrets} already exists, and may belong to another cluster`, {
-      hint: 'Run this in another folder, or remove that file if no cluster uses it.',
+      hint: 'Run this in another directory, or remove that file if no cluster uses it.',
     });
 }
 
@@ -226,7 +226,7 @@ async function acceptProposal(
   const { nodes, vip } = proposal;
   await check(proposal);
   if (vip !== undefined && (await isInUse(vip)))
-    throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
+    throw new IchorError('refused', `${vip} is already in use, so it cannot be the VIP`, {
       hint: 'Nothing was written. Set --vip to a free address.',
     });
 
@@ -243,7 +243,7 @@ function refuseDiskless({ nodes }: ClusterProposal): void {
   if (machines.length === 0) return;
 
   const isFlagEnough = machines.every((machine) => proposedDisk(machine, 'best-disk') !== undefined);
-  const flagHint = isFlagEnough ? ' Or add --used-disks; `ichor apply` still asks before it erases known data.' : '';
+  const flagHint = isFlagEnough ? ' Or add --used-disks. `ichor apply` still asks before it erases known data.' : '';
   throw new IchorError('refused', noDiskMessage(machines), {
     hint: `Nothing was written. Run this in a terminal without --yes to decide for each machine.${flagHint}`,
   });

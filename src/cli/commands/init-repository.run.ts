@@ -27,7 +27,7 @@ export async function initWithRepository(context: IchorContext, flags: InitFlags
   refuseMisplacedFlags(flags);
   const path = resolve(context.cwd, file);
   const isNew = !existsSync(path);
-  if (!existsSync(dirname(path))) throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
+  if (!existsSync(dirname(path))) throw new IchorError('invalid-input', `the directory of ${file} does not exist`);
 
   if (!isNew) refuseClusterFlags(flags, file);
   const text = isNew ? renderTemplate(flags) : readTextFile(path, file);
@@ -58,6 +58,6 @@ function refuseClusterFlags(flags: InitFlags, file: string): void {
   const [name] = given.find(([, value]) => value !== undefined) ?? [];
   if (name !== undefined)
     throw new IchorError('invalid-input', `--${name} is for a new cluster file, and ${file} already exists`, {
-      hint: 'Nothing was written. Leave the flag out: --repo adds only `gitops` to that file.',
+      hint: 'Nothing was written. Omit the flag. For an existing file, --repo only adds `gitops`.',
     });
 }

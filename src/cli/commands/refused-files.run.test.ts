@@ -75,7 +75,7 @@ describe('mistakes in a cluster file', () => {
     expect(readFileSync(folder.path('left', 'cp-1.yaml'), 'utf8')).toContain('nonsense');
   });
 
-  it('volumes that do not fit on the declared disk are refused, with the shortfall in GB and GiB', async () => {
+  it('volumes that do not fit on the declared disk are refused, with the shortfall', async () => {
     const text = one('').replace(
       'install: {',
       'proxmox: { disk: 40GB }, volumes: { EPHEMERAL: { size: 20GB, disk: { type: virtio } }, data: { size: 39GB, disk: { type: virtio } } }, install: {',
@@ -84,7 +84,7 @@ describe('mistakes in a cluster file', () => {
     const { code, stdout } = await folder.run(['check', write('over.yaml', text)]);
 
     expect(code).toBe(1);
-    expect(stdout).toMatch(/do not fit on 40\.0 GB \(37\.3 GiB\): short by [\d.]+ GB \([\d.]+ GiB\)/);
+    expect(stdout).toMatch(/which is [\d.]+ GB more than the disk's 40\.0 GB/);
   });
 
   it('a missing secret ends the run with an error that names its reference and shows no secret values', async () => {

@@ -91,8 +91,8 @@ export function bucketNotes(proposal: ClusterProposal, file: string, hasStoredKe
       ? `Wrote the bucket's keys to ${keys} (encrypted). Keep it in Git too.`
       : `${keys} is unchanged. It needs the bucket's keys: \`ichor secrets set ${keys} s3-id\`, and likewise s3-secret.`,
     hasLocalPath(proposal)
-      ? 'The cluster itself backs up its PVCs, every night at 03:00 UTC.'
-      : 'No PVC is backed up, since the cluster has no data volume.',
-    '`ichor watch` backs up etcd daily while it runs, best on a computer that stays on. `ichor backup` does so at any time.',
+      ? 'The cluster backs up its PVCs every night at 03:00 UTC.'
+      : 'No PVC is backed up, because the cluster has no data volume.',
+    '`ichor watch` backs up etcd daily while it runs, so run it on a computer that stays on. `ichor backup` takes a backup now.',
   ];
 }

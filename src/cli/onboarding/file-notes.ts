@@ -26,7 +26,7 @@ function versionNotes({ nodes, talos }: ClusterProposal): readonly string[] {
   const others = nodes.filter(({ machine }) => machine.platform !== 'container' && machine.talos !== talos);
   return [...groupBy(others, ({ machine }) => machine.talos)].map(([booted, alike]) => {
     const why = hasSeriousDefect(booted) ? ', which has a serious defect' : '';
-    return `${nodeNames(alike.map(({ name }) => name))} booted Talos ${booted}${why}. The file has ${talos}, and \`ichor apply\` installs that.`;
+    return `${nodeNames(alike.map(({ name }) => name))} booted Talos ${booted}${why}. \`ichor apply\` installs ${talos}, the version in the file.`;
   });
 }
 
@@ -43,7 +43,7 @@ function leftOutNotes(proposal: ClusterProposal): readonly string[] {
   if (leftOut.length === 0) return [];
 
   return [
-    'Also found, and left out of the file. To use one, set its line on the node:',
+    'This hardware was also found, but not added to the file. To use it, add its line to the node:',
     ...[...groupBy(leftOut, ({ text, line }) => `${text} ${line}`).values()].flatMap((alike) => [
       `  ${alike[0].text} (${nodeNames(alike.map(({ node }) => node))})`,
       `    ${alike[0].line}`,

@@ -39,7 +39,7 @@ export interface DraftedRepository extends FirstRepository, GitSource {
 export async function loadWithoutGitOps(context: IchorContext, file: string, text: string): Promise<Cluster> {
   const cluster = await load(context, file, text);
   if (cluster.gitops !== undefined || gitOpsToolOf(cluster) !== undefined)
-    throw new IchorError('refused', `${file} already names a GitOps tool`, {
+    throw new IchorError('refused', `${file} already specifies a GitOps tool`, {
       hint: 'Nothing was written. To change its repository, edit `gitops`.',
     });
 
@@ -109,17 +109,15 @@ function publicationOf(context: IchorContext, drafted: DraftedRepository): Publi
   } = drafted;
   const { files, leftOut } = publishedFiles(context, cluster, checkout);
   const warnings = leftOut.map(
-    ({ file, why }) => `these commands leave out ${file}: ${why}. A new clone needs that file.`,
+    ({ file, why }) => `these commands do not commit ${file}, because ${why}. A new clone needs that file.`,
   );
 
   if (withheldPush !== undefined)
-    warnings.push(
-      `these commands have no push to ${repository.url}, because ${withheldPush.why}. ${withheldPush.hint}`,
-    );
+    warnings.push(`these commands do not push to ${repository.url}, because ${withheldPush.why}. ${withheldPush.hint}`);
 
   if (repository.belowHome !== undefined)
     warnings.push(
-      `Flux will fetch ${repository.url}. A plain SSH server reads that path from /, and not from the home folder. For such a server, write the full path in \`gitops.flux.repo\`.`,
+      `Flux will fetch ${repository.url}. A plain SSH server reads that path from /, and not from the home directory. For such a server, write the full path in \`gitops.flux.repo\`.`,
     );
 
   return { commands: commandsFor([...new Set([...files, ...writtenNames(drafted)])]), warnings };
@@ -145,7 +143,7 @@ export function warnOfToken(context: IchorContext, { tokenFile }: InitFlags, fil
   if (isMoreThanToken(source.access.token))
     say(
       context,
-      'warning: the token has spaces or punctuation, and Flux sends all of it. To replace it: `ichor secrets set flux.sops.yaml token`',
+      'warning: the token contains spaces or punctuation, which Flux sends as part of it. To replace it: `ichor secrets set flux.sops.yaml token`',
     );
 
   if (source.repository.protocol === 'http')
@@ -169,7 +167,7 @@ export function explainRepository(context: IchorContext, drafted: DraftedReposit
   if (missingRule !== undefined) {
     say(
       context,
-      `\n${missingRule.file} is unchanged, and ${drafted.synced} has its own rule with Flux' key. If you also encrypt with the sops program, make this the first rule of ${missingRule.file}:`,
+      `\n${missingRule.file} is unchanged, and ${drafted.synced} has its own rule with Flux's key. If you also encrypt with the sops program, make this the first rule of ${missingRule.file}:`,
     );
     print(context, missingRule.rule);
   }

@@ -161,7 +161,10 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
   const onSecondDisk = secondDiskOption(proposal);
   if (onInstallDisk === undefined && onSecondDisk === undefined) return { dataVolumes: undefined };
 
-  const none: VolumeOption = ['No: data gets another disk, or shares Talos’ partition, which a restore erases', 'none'];
+  const none: VolumeOption = [
+    'No: store data on another disk, or on the Talos partition, which a restore erases',
+    'none',
+  ];
   const offered = onInstallDisk === undefined ? [none, onSecondDisk] : [onInstallDisk, onSecondDisk, none];
   const isEarlierAnswer = ([, place]: VolumeOption): number => Number(place === proposal.dataVolumes);
   const options = offered
@@ -174,8 +177,8 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
   const names = nodeNames(nodes.map(({ name }) => name));
   const question =
     onSecondDisk === undefined
-      ? `Data volume on the install disk of ${names}. Adding it later takes a wipe`
-      : `Data volume for ${names}${onInstallDisk === undefined ? '' : '. Adding it to the install disk later takes a wipe'}`;
+      ? `Data volume on the install disk of ${names}. Adding it later requires a wipe`
+      : `Data volume for ${names}${onInstallDisk === undefined ? '' : '. Adding it to the install disk later requires a wipe'}`;
 
   return { dataVolumes: await prompts.select(question, options) };
 }

@@ -42,7 +42,7 @@ export function diskSummary(disk: ObservedDisk): string {
 }
 
 function contentSummary(disk: ObservedDisk): string {
-  if (isBootMedium(disk)) return 'boot medium';
+  if (isBootMedium(disk)) return 'boot media';
   if (disk.isUnread === true) return 'content unknown';
   if (hasNoKnownContent(disk)) return 'no known content';
   return `holds ${contentText(disk)}${isBootable(disk) ? ' (bootable)' : ''}`;
@@ -66,7 +66,7 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
 /** `install on /dev/sda (256 GB), which erases Windows` */
 export function installText({ systemDisk }: Survey, disk: ObservedDisk): string {
   const place = `${disk.devPath} (${decimalSize(disk.sizeBytes)})`;
-  if (systemDisk !== undefined) return `Talos is on ${place} already`;
+  if (systemDisk !== undefined) return `Talos is already on ${place}`;
   const content = contentText(disk);
   return content === ''
     ? `overwrite ${place}: ${contentSummary(disk)}`
@@ -87,7 +87,7 @@ export function diskNotes(...nodes: readonly NodeProposal[]): readonly string[] 
         .filter((other) => other !== disk)
         .map(
           ({ devPath }) =>
-            `Another system stays on ${devPath} of ${name}, and the firmware may boot it. Put ${disk.devPath} first in the boot order.`,
+            `Another operating system remains on ${devPath} of ${name}, and the firmware may boot it. Put ${disk.devPath} first in the boot order.`,
         ),
     ),
   ];
@@ -96,8 +96,8 @@ export function diskNotes(...nodes: readonly NodeProposal[]): readonly string[] 
 function overwriteNote(name: string, disk: ObservedDisk): string {
   const place = `${disk.devPath} of ${name}`;
   const content = contentText(disk);
-  if (content === '') return `${place} has no known content; it will be overwritten by \`ichor apply\`.`;
-  return `The install erases ${content} on ${place}; \`ichor apply\` asks first.`;
+  if (content === '') return `${place} has no recognised data. \`ichor apply\` will overwrite it.`;
+  return `The install erases ${content} on ${place}. \`ichor apply\` asks first.`;
 }
 
 /** Warns of machines that are too small for their roles. A container reports the memory of its host. */

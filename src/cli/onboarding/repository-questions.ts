@@ -110,10 +110,10 @@ async function findAccess(
   if (prompts === undefined)
     throw wrong(
       `Flux may need a token to read ${repository.url}`,
-      'Add --token-file FILE, or --token-file - for standard input. If anybody may read the repository, add --public.',
+      'Add --token-file FILE, or --token-file - for standard input. If the repository is public, add --public.',
     );
 
-  const question = 'Token with which Flux may read the repository; or Enter if it is public';
+  const question = 'Access token for Flux to read the repository (press Enter if it is public)';
   const token = await prompts.text(question, '', { isSecret: true });
   return token === '' ? { kind: 'public' } : tokenAccess(context, repository, token);
 }

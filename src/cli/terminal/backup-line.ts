@@ -1,6 +1,6 @@
 /** Formats the line on backups of `status` and the doctor. It says what Ichor knows, since other tools may have backups. */
 import { ageText } from '../../backup/names.ts';
-import { counted } from '../../base/plural.ts';
+import { counted, plural } from '../../base/plural.ts';
 import { NO_BACKUP_RULE, type BackupSummary } from '../../health/gather/protection.ts';
 import type { Colours } from './colours.ts';
 import { dailyBackupAdvice } from '../../app/views/backups.ts';
@@ -15,8 +15,7 @@ export function renderBackupLine(
   { now, causes }: { readonly now: number; readonly causes: readonly Cause[] },
   colours: Colours,
 ): string {
-  const state = `Backups: ${etcdText(summary, now)}; ${claimsText(summary)}`;
-  const line = [state, dailyBackupAdvice(summary.daily) ?? []].flat().join('. ');
+  const line = [...stateSentences(summary, now), dailyBackupAdvice(summary.daily) ?? []].flat().join(' ');
   const isWarning = summary.isWarning && backupWarnings(causes).length === 0;
 
   return isWarning ? `${colours.yellow('!')} ${line} ${colours.dim(`[${NO_BACKUP_RULE}]`)}` : line;
@@ -27,7 +26,7 @@ export function withOneBackupWarning(causes: readonly Cause[]): readonly Cause[]
   const [first, ...others] = backupWarnings(causes);
   if (first === undefined || others.length === 0) return causes;
 
-  const summary = `${first.summary} \`ichor doctor\` shows ${others.length} more about backups.`;
+  const summary = `${first.summary} \`ichor doctor\` shows ${counted(others.length, 'more backup warning')}.`;
 
   return causes
     .filter((cause) => !others.includes(cause))
@@ -38,18 +37,29 @@ function backupWarnings(causes: readonly Cause[]): readonly Cause[] {
   return BACKUP_RULES.flatMap((id) => causes.filter(({ rule, severity }) => rule === id && severity === 'warning'));
 }
 
-function etcdText({ etcd }: BackupSummary, now: number): string {
-  if (etcd === 'unread') return 'those of etcd cannot be listed';
+function stateSentences(summary: BackupSummary, now: number): readonly string[] {
+  const { etcd, claims = 0, savedClaims } = summary;
+  if (etcd === 'none' && claims > 0 && savedClaims === 0)
+    return [`No backup found for etcd or for ${counted(claims, 'node-local PVC')}.`];
 
-  return etcd === 'none' ? 'none known of etcd' : `etcd ${ageText(Math.max(now - etcd, 0))} old`;
+  return [etcdSentence(summary, now), claimsSentence(summary) ?? []].flat();
 }
 
-function claimsText({ claims, savedClaims }: BackupSummary): string {
-  if (claims === undefined) return 'the PVCs cannot be read';
-  if (claims === 0) return 'no node-local PVCs';
+function etcdSentence({ etcd }: BackupSummary, now: number): string {
+  if (etcd === 'unread') return 'The etcd backups cannot be listed.';
+  if (etcd === 'none') return 'No backup found for etcd.';
+
+  return `The last etcd backup is ${ageText(Math.max(now - etcd, 0))} old.`;
+}
+
+/** Undefined if the cluster has no node-local PVC. */
+function claimsSentence({ claims, savedClaims }: BackupSummary): string | undefined {
+  if (claims === undefined) return 'The PVCs cannot be read.';
+  if (claims === 0) return undefined;
 
   const all = counted(claims, 'node-local PVC');
-  if (savedClaims === undefined) return `those of ${all} are not read`;
+  if (savedClaims === undefined) return `The backups of ${all} were not checked.`;
+  if (savedClaims === 0) return `No backup found for ${all}.`;
 
-  return savedClaims === 0 ? `none known of ${all}` : `${savedClaims} of ${all} saved`;
+  return `${savedClaims} of ${all} ${plural(savedClaims, 'has', 'have')} a backup.`;
 }

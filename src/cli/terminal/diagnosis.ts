@@ -36,7 +36,7 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
   ];
   const untried =
     causes.length === 0 && sources?.includes('probe') !== true
-      ? ['  No traffic or DNS lookup was tried from a pod. If something still fails, run `ichor doctor --probe`.']
+      ? ['  Pod traffic and DNS were not tested. If something still fails, run `ichor doctor --probe`.']
       : [];
   const summary = [
     colours.bold(head),
@@ -84,7 +84,7 @@ function renderFault({ nodes, message }: Fault): string {
 
 export function renderRule({ id, title, why, remedy, settings = [] }: Rule, colours: Colours): string {
   const origin =
-    settings.length === 0 ? [] : '  `ichor doctor` tells whether the setting is from the file or a hand edit.';
+    settings.length === 0 ? [] : '  `ichor doctor` shows whether the setting comes from the file or a manual edit.';
   return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`, origin]
     .flat()
     .join('\n');

@@ -93,7 +93,7 @@ function renderReadiness({
   whyUnknown,
 }: ReadinessRow): string {
   const time = state === 'ready' && estimateMs !== undefined ? `, about ${roughDuration(estimateMs)}` : '';
-  const verdict = state === 'unknown' ? `not known, since ${whyUnknown}` : `${state}${time}`;
+  const verdict = state === 'unknown' ? `unknown, because ${whyUnknown}` : `${state}${time}`;
   const findings = state === 'blocked' ? blockers : warnings;
   const shown = MAX_FINDINGS + findings.filter(({ rule }) => rule === 'drain-override').length;
   const more = findings.length - shown;
@@ -115,7 +115,7 @@ function closingWithoutFile({ components, upgrades }: OutdatedReport): readonly 
   const hasUpdate = upgrades.length > 0 || components.some(({ isOutdated }) => isOutdated);
 
   return [
-    hasUpdate ? 'Nothing was changed. After `ichor import cluster`, Ichor can run an upgrade.' : 'No update is known.',
+    hasUpdate ? 'Nothing was changed. To upgrade with Ichor, run `ichor import cluster` first.' : 'No update is known.',
   ];
 }
 
@@ -140,7 +140,8 @@ function notesOf(
 
   return [
     heldBack !== undefined && !isBlocked && `${name} ${heldBack.version} is held back: ${heldBack.why}.`,
-    isNewMajor && `${name} ${compatible} is a new major version, which may need other values: read its upgrade notes.`,
+    isNewMajor &&
+      `${name} ${compatible} is a new major version, which may need different values. Read its upgrade notes.`,
     ...notTested,
     notWritable !== undefined && (isOutdated || latest === undefined) && `--write skips ${name}: ${notWritable}.`,
   ].filter((note) => note !== false);
@@ -156,7 +157,7 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
     rows.flatMap(({ name, latest, knowledge: { from, asOf } }) => {
       if (from === 'live' || latest === undefined) return [];
       const days = Math.max(0, Math.floor((now - Date.parse(asOf)) / 86_400_000));
-      const origin = from === 'cache' ? 'the last lookup' : "Ichor's own list";
+      const origin = from === 'cache' ? 'the last lookup' : "Ichor's built-in list";
       return [[`${origin} of ${asOf.slice(0, 10)}, which is ${counted(days, 'day')} old`, name] as const];
     }),
   );
@@ -196,7 +197,7 @@ function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVer
       ({ file, running }) => file !== undefined && running.some((one) => isExact(one) && compare(one, file) < 0),
     )
   )
-    return ['The file is ahead of the cluster: `ichor plan` shows the upgrade.'];
+    return ['The file has newer versions than the cluster. `ichor plan` shows the upgrade.'];
 
   return rows.some(({ isOutdated }) => isOutdated) ? [] : ['No update is known.'];
 }

@@ -12,8 +12,9 @@ export function renderUnreadyWorkloads(workloads: readonly UnreadyWorkload[], sh
   const shown = showsAll ? workloads : workloads.slice(0, MAX_ROWS);
   const rows = shown.map(({ name, kind, ready, desired }) => [name, kind, `${ready} of ${desired}`]);
   const lines = [renderTable(['WORKLOAD NOT READY', 'KIND', 'READY'], rows).trimEnd()];
-  if (shown.length < workloads.length) lines.push(`and ${workloads.length - shown.length} more; --verbose lists all`);
-  for (const { name, why } of shown) if (why !== undefined) lines.push(`The pods of ${name} are refused: ${why}`);
+  if (shown.length < workloads.length) lines.push(`and ${workloads.length - shown.length} more (--verbose lists all)`);
+  for (const { name, why } of shown)
+    if (why !== undefined) lines.push(`The API server rejects the pods of ${name}: ${why}`);
 
   return lines.join('\n');
 }
@@ -21,9 +22,12 @@ export function renderUnreadyWorkloads(workloads: readonly UnreadyWorkload[], sh
 /** For a cluster with a node down, where every DaemonSet lacks a pod. Names only a workload that has none left. */
 export function renderWorkloadLine(workloads: readonly UnreadyWorkload[]): string | undefined {
   if (workloads.length === 0) return undefined;
+
   const [first, ...others] = workloads.filter(({ ready }) => ready === 0);
-  const lacking = `${counted(workloads.length, 'workload')} ${plural(workloads.length, 'lacks', 'lack')} pods`;
-  if (first === undefined) return `${lacking} (--verbose lists ${plural(workloads.length, 'it', 'them')})`;
-  const down = others.length === 0 ? `${first.name} has` : `${first.name} and ${others.length} more have`;
-  return `${lacking}; ${down} none (--verbose)`;
+  const degraded = `${counted(workloads.length, 'workload')} ${plural(workloads.length, 'is', 'are')} degraded`;
+  if (first === undefined) return `${degraded} (--verbose lists ${plural(workloads.length, 'it', 'them')}).`;
+
+  const down = others.length === 0 ? `${first.name} is` : `${first.name} and ${others.length} more are`;
+
+  return workloads.length === 1 ? `The workload ${down} down.` : `${degraded}, and ${down} down.`;
 }

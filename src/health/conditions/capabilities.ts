@@ -65,9 +65,9 @@ function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
 
 function installationHint({ name, files, addon }: FeatureDefinition): string {
   if (addon !== undefined && files === undefined)
-    return `\`features: {${name}: {install: true}}\` lets Ichor install it`;
+    return `set \`features: {${name}: {install: true}}\` to let Ichor install it`;
   return files === undefined
-    ? `Ichor checks it, but does not install it; \`ichor explain ${name}\` says what it is`
+    ? `you must install it yourself (see \`ichor explain ${name}\`)`
     : `\`ichor export feature ${name}\` writes the files to install it`;
 }
 

@@ -32,7 +32,7 @@ export const certificates: HealthCheck = {
       ];
       if (unsigned.length > 0)
         return waiting(
-          `nothing has approved the serving certificate of ${unsigned.join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
+          `the serving certificate of ${unsigned.join(', ')} is not approved, so logs and exec fail there. To install an approver, set \`features: {metrics-server: {install: true}}\``,
           evidence,
         );
 

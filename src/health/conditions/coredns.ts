@@ -21,7 +21,7 @@ export const coreDns: HealthCheck = {
       // No failure, because the user may install a DNS server after the run.
       if (own?.unserved !== undefined)
         return waiting(
-          `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods resolve no names: ${dns === undefined ? 'turn CoreDNS on' : 'correct that address'}, or install your own`,
+          `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods cannot resolve names. ${dns === undefined ? 'Turn CoreDNS on' : 'Correct that address'}, or install your own`,
         );
 
       if (own !== undefined && !own.servers.some(({ metadata }) => metadata.name === dns?.name))
@@ -30,11 +30,13 @@ export const coreDns: HealthCheck = {
         const { servers } = await readDnsServers(session.objects, input.dns, input.signal);
         return servers.length > 0
           ? skipped(OWN_SERVER)
-          : waiting('the cluster has no DNS server, so pods resolve no names: turn CoreDNS on, or install your own');
+          : waiting(
+              'the cluster has no DNS server, so pods cannot resolve names. Turn CoreDNS on, or install your own',
+            );
       }
 
       if (dns.desired === 0)
-        return waiting(`it has 0 replicas: \`kubectl scale -n kube-system deployment ${dns.name} --replicas=2\``);
+        return waiting(`it has 0 replicas. Run \`kubectl scale -n kube-system deployment ${dns.name} --replicas=2\``);
 
       const text = `${dns.ready} of ${dns.desired} ready`;
       if (dns.ready === dns.desired) return succeeded(text);

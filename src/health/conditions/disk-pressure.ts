@@ -2,7 +2,7 @@
  * Checks for disk pressure on any node, now or between the attempts of a pull. Reports the fix and the chain of events: the image pull, the kubelet's
  * evictions, and Longhorn dropping the node's disks.
  */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { plural } from '../../base/plural.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
 import { isTrue, type KubernetesEvent, type KubernetesNode, type LonghornNode } from '../../kubernetes/port.ts';
@@ -128,7 +128,7 @@ function describeDiskPressure(full: LowDiskNode): string {
   const state = hasDiskPressure(node) ? 'has DiskPressure' : 'was low on disk within the last hour';
   const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, attempted ${pull.count} times`;
   const storage = unreadyDisks(longhorn).length === 0 ? '' : ', and Longhorn uses none of its disks';
-  return `${node.name} ${state}${during}${storage}: ${remedyOf(full)}`;
+  return `${node.name} ${state}${during}${storage}. ${remedyOf(full)}`;
 }
 
 function remedyOf({ pull, ephemeralBytes }: LowDiskNode): string {
@@ -136,12 +136,12 @@ function remedyOf({ pull, ephemeralBytes }: LowDiskNode): string {
     const room =
       ephemeralBytes === undefined
         ? ''
-        : `; EPHEMERAL has ${decimalAndBinarySize(ephemeralBytes)}, enough for an image of ${decimalAndBinarySize(imageRoom(ephemeralBytes).largestImageBytes)}`;
-    return `an image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
+        : `. EPHEMERAL has ${gigabytes(ephemeralBytes)}, enough for an image of ${gigabytes(imageRoom(ephemeralBytes).largestImageBytes)}`;
+    return `An image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
   }
 
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
-  return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var. If the disk has room, correct its \`evictionHard\`, which names what must stay free`;
+  return `Make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var. If the disk has room, correct its \`evictionHard\`, which sets how much space must stay free`;
 }
 
 function describeEventChain({ node, evictions, pull, longhorn }: LowDiskNode): readonly string[] {

@@ -20,20 +20,20 @@ export const endpoint: HealthCheck = {
       const { host, port, outside } = input.cluster.endpoint;
       if (input.openEndpoint === undefined) return skipped('not asked');
       if (own.target.host === host && own.target.port === port)
-        return succeeded(`${host} is itself a control plane, and answers`);
+        return succeeded(`${host} is a control plane, and is reachable`);
 
       const isVip = host === input.cluster.network.vip;
       const holders = isVip ? await findAddressHolders(host, input) : [];
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
       if (isVip && holders.length === 0)
         return waiting(
-          `no control plane has the VIP ${host}: the VIP depends on ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
+          `no control plane has the VIP ${host}. The VIP depends on ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
           evidence,
         );
 
       if (holders.length > 1)
         return waiting(
-          `${holders.join(' and ')} both have the VIP ${host}: clients may reach either of them`,
+          `${holders.join(' and ')} both have the VIP ${host}, so clients may reach either of them`,
           evidence,
         );
 

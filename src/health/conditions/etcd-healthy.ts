@@ -16,7 +16,8 @@ export const etcdHealthy: HealthCheck = {
       const etcd = services.find((service) => service.id === 'etcd');
       if (etcd === undefined) return 'the etcd service has not started';
       if (etcd.state !== 'Running') return `the etcd service is ${etcd.state}`;
-      if (etcd.message.includes(LEARNER_REFUSAL)) return 'its member is still a learner; it becomes a voter by itself';
+      if (etcd.message.includes(LEARNER_REFUSAL))
+        return 'its member is still a learner, and will be promoted automatically';
       return etcd.health === 'healthy' ? undefined : `etcd is not healthy: ${etcd.message || 'no message'}`;
     }),
 };

@@ -23,7 +23,7 @@ import { TALOS_API_CONDITION_TITLE, undecided, unreachableNames } from '../combi
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',
-  title: 'etcd members are the control planes, all of them voters',
+  title: 'every control plane is a voting etcd member',
   stage: 'talos-api',
   check,
 };
@@ -42,7 +42,7 @@ async function check(input: HealthInput): Promise<Verdict> {
     const { name } = answer.node.spec;
     if (answer.kind === 'unasked') return failed(`${name}: ${answer.why}`);
     if (answer.value === 'learner')
-      return failed(`${name} is still a learner: it becomes a voter by itself, and then the next one joins`);
+      return failed(`${name} is still a learner, and will be promoted automatically before the next member joins`);
     lists.push(answer.value);
   }
 
@@ -54,7 +54,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   const separateIndex = lists.findIndex((list) => !list.some(({ id }) => first.some((member) => member.id === id)));
   if (separateIndex > 0)
     return failed(
-      `${answers[0]?.node.spec.name} and ${answers[separateIndex]?.node.spec.name} belong to separate etcd clusters; \`ichor plan\` says which one to keep`,
+      `${answers[0]?.node.spec.name} and ${answers[separateIndex]?.node.spec.name} belong to separate etcd clusters. \`ichor plan\` shows which one to keep`,
       evidence,
     );
 

@@ -45,11 +45,11 @@ function problemOf({ id, state, message }: ServiceInfo, owner: string | undefine
     const lookup = owner === undefined ? undefined : findExtension(owner, '99.0');
     const config = lookup === undefined || lookup.kind === 'unknown' ? undefined : lookup.extension.config;
     const document = config?.document ?? name;
-    return `extension ${name} is installed but not configured: the boot cannot finish without the ExtensionServiceConfig ${document}`;
+    return `extension ${name} is installed but not configured. The boot cannot finish without the ExtensionServiceConfig ${document}`;
   }
 
   if (message.includes('org.qemu.guest_agent'))
-    return `extension ${name} is installed, but the VM has no guest agent device: enable the guest agent in the VM settings`;
+    return `extension ${name} is installed, but the VM has no guest agent device. Enable the guest agent in the VM settings`;
 
   return `${id} is ${state}: ${message}`;
 }

@@ -38,6 +38,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
 }
 
 function describeMissingFirmware({ device = 'the kernel', file, extension }: MissingFirmware): string {
-  const owner = extension === undefined ? 'no official extension is known to have it' : `extension ${extension} has it`;
+  const owner =
+    extension === undefined ? 'no known official extension provides it' : `the extension ${extension} provides it`;
   return `${device} asked for ${file}: ${owner}`;
 }

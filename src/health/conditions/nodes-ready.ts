@@ -35,11 +35,11 @@ export const nodesReady: HealthCheck = {
       return leavesCniToUser(input.cluster)
         ? {
             ...waiting(
-              `${count} wait for a CNI: the ${input.cluster.running ? 'machine config' : 'file or a patch'} says \`cni: none\`, install one now`,
+              `${count} wait for a CNI. Install one now, because the ${input.cluster.running ? 'machine config' : 'file or a patch'} sets \`cni: none\``,
             ),
             ...details,
           }
-        : { ...failed(`${count} wait for their CNI: \`ichor apply\` installs it`), ...details };
+        : { ...failed(`${count} wait for their CNI. Run \`ichor apply\` to install it`), ...details };
     }),
 };
 

@@ -74,7 +74,7 @@ async function outdatedBridges(input: HealthInput, kubernetes: KubernetesSession
 
   return {
     ...failedPermanently(
-      `pods on ${nodes.join(', ')} have no network: the Node has a new pod range, and flannel keeps the old one until a reboot (${commands.join(', ')})`,
+      `pods on ${nodes.join(', ')} have no network. The Node has a new pod range, but flannel keeps the old one until a reboot (${commands.join(', ')})`,
       found.map(({ name, mismatch }) => `${name}: ${mismatch}`),
     ),
     nodes,

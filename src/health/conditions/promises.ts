@@ -179,6 +179,7 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
       ...(isUnread && { isUnread }),
       explainedNodes: nodesWithoutVolume(answers),
     };
+
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
 
   const [later] = pending;

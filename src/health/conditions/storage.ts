@@ -9,11 +9,11 @@ import { namespacedName } from '../../kubernetes/kinds/fields.ts';
 const DEFAULT = 'storageclass.kubernetes.io/is-default-class';
 
 const NO_CLASS_HINT =
-  'Talos comes without storage. Add `features: {local-path: {install: true}}`, and give the claim `storageClassName: local-path`. Or use `longhorn`, or another provisioner.';
+  'Talos comes without storage. Add `features: {local-path: {install: true}}`, and give the PVC `storageClassName: local-path`. Or use `longhorn`, or another provisioner.';
 
 export const storage: HealthCheck = {
   name: 'storage',
-  title: 'volumes can be claimed',
+  title: 'PVCs can be bound',
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async ({ objects }) => {
@@ -38,27 +38,27 @@ export const storage: HealthCheck = {
       const classless = unbound.flatMap((claim) => whyNoClass(claim, classes, defaults) ?? []);
       if (classless[0] !== undefined)
         return {
-          ...waiting(`${unbound.length} of ${claims.length} claims have no volume: ${classless[0]}`, evidence),
+          ...waiting(`${unbound.length} of ${claims.length} PVCs have no volume: ${classless[0]}`, evidence),
           hint:
             classes.length === 0
               ? NO_CLASS_HINT
-              : `Set the claim's \`storageClassName\` to ${classes.map(nameOf).join(' or ')}.`,
+              : `Set the PVC's \`storageClassName\` to ${classes.map(nameOf).join(' or ')}.`,
         };
 
       if (first !== undefined)
         return waiting(
-          `${unbound.length} of ${claims.length} claims have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
+          `${unbound.length} of ${claims.length} PVCs have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
           evidence,
         );
 
       if (defaults.length > 1)
         return waiting(
-          `${defaults.join(' and ')} are both the default: claims without a class use the newest default class`,
+          `${defaults.join(' and ')} are both the default, so PVCs without a class use the newest one`,
           evidence,
         );
 
       return succeeded(
-        `${classes.map(nameOf).join(', ') || 'no class'}; ${claims.length - open.length} claims are bound`,
+        `${classes.map(nameOf).join(', ') || 'no class'}; ${claims.length - open.length} PVCs are bound`,
         evidence,
       );
     }),
@@ -76,7 +76,7 @@ function whyNoClass(
   const name = namespacedName(claim);
   if (classes.length === 0) return `${name} needs a StorageClass, and the cluster has none`;
   if (wanted === undefined)
-    return defaults.length === 0 ? `${name} names no StorageClass, and none is the default` : undefined;
+    return defaults.length === 0 ? `${name} specifies no StorageClass, and none is the default` : undefined;
 
   return classes.map(nameOf).includes(wanted) ? undefined : `the StorageClass ${wanted} of ${name} does not exist`;
 }

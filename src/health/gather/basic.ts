@@ -326,7 +326,7 @@ function leftoversIn({
   return [
     ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
     ...pausedGitOps.map(({ object }) => `${object} is paused`),
-    ...(areManifestsDue ? ["Talos' manifests have changed, but their objects have not been updated"] : []),
+    ...(areManifestsDue ? ["Talos's manifests have changed, but their objects have not been updated"] : []),
     ...nodes
       .filter((seen) => formerAddress(seen) !== undefined)
       .map(({ node }) => `the move of ${node} has not finished`),

@@ -48,7 +48,7 @@ export async function readLargestFolders(
 
     return { largestFolders: [...measured.slice(0, KEPT), ...unmeasured.slice(0, KEPT)] };
   } catch (reason) {
-    onUnread('the largest folders', reason);
+    onUnread('the largest directories', reason);
     return {};
   }
 }

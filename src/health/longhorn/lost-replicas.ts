@@ -11,7 +11,7 @@ export const REPLICA_NAMESPACE = 'longhorn-system';
 export const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
 export const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
 export const MORE_REPLICAS =
-  'Give these volumes a replica on another node first, or back them up with Longhorn. Ichor knows nothing of its backups.';
+  "Give these volumes a replica on another node first, or back them up with Longhorn. Ichor does not check Longhorn's backups.";
 
 /** Returns the volumes that lose all replicas which the earlier wipes, `gone`, have left. */
 export function lastReplicas(

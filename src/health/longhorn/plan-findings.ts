@@ -117,7 +117,7 @@ export function withManualSteps(
     ...now.disks
       .filter(({ node }) => replaced.includes(node))
       .map((disk) =>
-        notice(`Longhorn does not use a new disk at ${disk.path} of ${disk.node} by itself`, registerHint(disk)),
+        notice(`Longhorn does not automatically use a new disk at ${disk.path} of ${disk.node}`, registerHint(disk)),
       ),
     ...replicaCountCures(now, removed).map(cureFinding),
   ];

@@ -200,7 +200,7 @@ test.each<[string, string, Change, RegExp]>([
     "the file's key, overwritten by hand",
     'forwarding-off',
     all(off, inFile([FORWARD]), differs([FORWARD, { change: 'changed', to: '1' }])),
-    /To correct it, run `ichor apply`\..* that it needs\.$/,
+    /To correct it, run `ichor apply`\..* what you must confirm\.$/,
   ],
   [
     'a default of Talos, overwritten by hand',
@@ -243,13 +243,13 @@ test.each<[string, string, Change, RegExp]>([
     'either in the file or a hand edit',
     'kubelet-bad-setting',
     all(refused, inFile(['machine.kubelet.extraArgs.v']), differs([MAX_PODS])),
-    /--prune.* If the fault stays, correct `machine.kubelet.extraArgs.v` \(cluster.yaml:17\)/,
+    /--prune.* If the problem persists, correct `machine.kubelet.extraArgs.v` \(cluster.yaml:17\)/,
   ],
   [
     "perhaps a hand edit, while the file's settings are not read",
     'kubelet-bad-setting',
     all(refused, inside('wanted', { settings: undefined }), differs([MAX_PODS])),
-    /^The config of w-1 .* If the fault began with that, run `ichor apply --prune`.* Otherwise ask `ichor doctor`\.$/,
+    /^The config of w-1 .* If that change caused the problem, run `ichor apply --prune`.* Otherwise run `ichor doctor`\.$/,
   ],
   [
     'no edit of the file that is not applied yet',
@@ -268,7 +268,7 @@ test.each<[string, string, Change, RegExp]>([
         },
       }),
     ),
-    /^(?!.*began with that)/,
+    /^(?!.*that change caused)/,
   ],
   [
     'in the file with a secret, which only seems to differ',
@@ -360,7 +360,7 @@ test.each<[string, string, Change, RegExp]>([
     "an edit of Talos' Deployment",
     'coredns-down',
     all(corednsDown('panic'), edited('Deployment kube-system/coredns')),
-    /To undo that, run `kubectl -n kube-system rollout undo deployment\/coredns`\. Only if the fault stays/,
+    /To undo that, run `kubectl -n kube-system rollout undo deployment\/coredns`\. If the problem persists/,
   ],
   [
     'something else than an edited Corefile',

@@ -73,7 +73,7 @@ function advise(remedy: Parts, traced: Traced): Parts {
   if (missing.length > 0) {
     const undo = undoOf(traced.elsewhere, traced.evidence, traced.findPlan);
     const names = listed(missing.map(({ object }) => object));
-    return [`The cluster lacks ${names}. Run `, undo.command, ' to restore that.', ...sideEffects(undo, traced)];
+    return [`The cluster lacks ${names}. Run `, undo.command, ' to restore it.', ...sideEffects(undo, traced)];
   }
 
   const forSettings = hasFile ? (written.length > 0 ? forFile : forNoSetting) : forNodeConfig;
@@ -89,15 +89,15 @@ function advise(remedy: Parts, traced: Traced): Parts {
   if (manifests.length > 0 && !hasFile)
     return [
       ...general,
-      ` An inline manifest in the machine config of ${listed(manifests)} defines that object: correct it there too.`,
+      ` An inline manifest in the machine config of ${listed(manifests)} defines that object. Correct it there too.`,
     ];
 
   if (manifests.length > 0)
     return [
       ...general,
-      ` An inline manifest of the cluster file defines that object (${listed(manifests)}): correct it there too, and run `,
+      ` An inline manifest of the cluster file defines that object (${listed(manifests)}). Correct it there too, and run `,
       { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
-      '. No run deletes the object.',
+      '. Ichor does not delete the object.',
     ];
 
   return [...(hasFile ? withUnknownOrigin(general, remedy, traced) : general), ...otherGuesses(traced)];
@@ -107,7 +107,7 @@ function otherGuesses({ problem, evidence, written, isQuoted, isBrief }: Traced)
   const renewal = isQuoted ? [] : renewalOf(problem, evidence);
   if (!isBrief || written.length === 0 || renewal.length === 0) return renewal;
 
-  return [' If that is not the cause, ', inspect('ichor doctor --verbose'), ' lists other ways.'];
+  return [' If that is not the cause, ', inspect('ichor doctor --verbose'), ' lists other fixes.'];
 }
 
 function forDrift(traced: Traced): Parts {
@@ -118,18 +118,18 @@ function forDrift(traced: Traced): Parts {
     : `The config of ${nodesText(drifted)} differs from the cluster file in ${settingsText(drifted)}.`;
   const rest =
     written.length > 0
-      ? ` If the fault stays, correct ${placesText(written)} in the cluster file.`
+      ? ` If the problem persists, correct ${placesText(written)} in the cluster file.`
       : isQuoted
         ? ''
-        : ' If the fault stays, ask the doctor again.';
+        : ' If the problem persists, run the doctor again.';
   const patches = drifted.flatMap((setting) => patchBack(setting) ?? []);
   if (patches.length > 0)
     return [lead, ...patches.flatMap((patch, index) => [index === 0 ? ' Run ' : ' and ', patch]), `.${rest}`];
   if (!drifted.some(canUndo))
     return [
-      `${lead} A run does not simply undo that. `,
+      `${lead} A plain apply does not undo that. `,
       inspect('ichor plan'),
-      ` shows both values, and what it takes.${rest}`,
+      ` shows both values and the required steps.${rest}`,
     ];
 
   const undo = undoOf(
@@ -146,7 +146,7 @@ function forDrift(traced: Traced): Parts {
 }
 
 function forFile(remedy: Parts, traced: Traced): Parts {
-  const run = remedy.some(isApply) ? [] : [' After an edit of the file, run ', conditional('ichor apply'), '.'];
+  const run = remedy.some(isApply) ? [] : [' After you edit the file, run ', conditional('ichor apply'), '.'];
   const places = placesText(traced.written);
 
   return withFlags(
@@ -221,7 +221,7 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
     ` To undo ${copies.length > 0 ? 'the edit' : 'that'}, run `,
     ...rollbacks.flatMap((command, index) => [
       command,
-      index < rollbacks.length - 1 ? ' and ' : '. Only if the fault stays, run ',
+      index < rollbacks.length - 1 ? ' and ' : '. If the problem persists, run ',
     ]),
     ...ofTalos.flatMap((object) => [deleteCommand(object), ', then ']),
     { ...conditional('ichor apply'), ...(confirm.length > 0 && { confirm }) },
@@ -235,7 +235,7 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
             reader,
           ),
         ]),
-    rollbacks.length > 0 ? '. Its pods are down in between.' : '.',
+    rollbacks.length > 0 ? '. Its pods are down in the meantime.' : '.',
   ];
 }
 
@@ -264,7 +264,7 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
   // Without the file's settings, the rule's own advice could only list every other way.
   return traced.isComplete
     ? [...advice, ' Otherwise: ', ...general]
-    : [...advice, ' Otherwise ask ', inspect('ichor doctor'), '.'];
+    : [...advice, ' Otherwise run ', inspect('ichor doctor'), '.'];
 }
 
 function affectedNodes({ problem, evidence }: Traced): Traced['evidence']['nodes'] {
@@ -299,7 +299,7 @@ function undoAdvice(edits: readonly Drift[], traced: Traced): Parts {
   const undo = undoOf({ ...elsewhere, drifted: [...edits, ...elsewhere.drifted] }, evidence, findPlan);
 
   return [
-    `The config of ${nodesText(edits)} differs from the cluster file in ${settingsText(edits)}. If the fault began with that, run `,
+    `The config of ${nodesText(edits)} differs from the cluster file in ${settingsText(edits)}. If that change caused the problem, run `,
     { ...undo.command, role: 'conditional' },
     '.',
     ...sideEffects(undo, traced),

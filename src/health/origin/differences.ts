@@ -36,5 +36,5 @@ function textOf(difference: Drift): string {
   const valued = (value: string): string => (value === SECRET ? name : `${name}: ${value}`);
   if (change === 'removed') return `only the node has ${valued(from)}`;
   if (change === 'added') return `only the file has ${valued(to)}`;
-  return from === to ? `${name} has another value` : `${name} is ${from}, and ${to} in the file`;
+  return from === to ? `${name} has a different value` : `${name} is ${from} on the node, but ${to} in the file`;
 }

@@ -29,7 +29,7 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
   const node = evidence.nodes.find((one) => one.name === name);
   if (service === undefined || node === undefined) return [];
   if (!evidence.sources.includes('logs'))
-    return [' ', inspect('ichor doctor'), ` lists the ways to renew ${service}, with their costs.`];
+    return [' ', inspect('ichor doctor'), ` lists the ways to repair ${service}, and their impact.`];
 
   const renewal = { service, node, standing: standingOf(node, evidence), isOnlyNode: evidence.nodes.length === 1 };
   const isDamaged = hasImage(service) && lines.some((line) => DAMAGED.test(line));
@@ -40,9 +40,9 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
   ];
 
   return [
-    isDamaged ? ' Its image is damaged, or is for another processor.' : '',
+    isDamaged ? ' Its image is damaged, or is for another CPU architecture.' : '',
     problem.some((one) => one.node !== name) ? ' It fails on several nodes, so a shared cause is likely.' : '',
-    ` If no setting is at fault, renew ${service} on ${node.name}, and stop at the first way that helps.`,
+    ` If no setting is at fault, try these steps in order until ${service} works on ${node.name}.`,
     ...ways.filter((way) => way.length > 0).flatMap((way, index) => [` (${index + 1}) `, ...way]),
   ];
 }
@@ -117,7 +117,7 @@ function pullAgain(renewal: Renewal, isFirstReboot: boolean): Parts {
 function wipe({ service, node, standing }: Renewal): Parts {
   if (standing === 'needed')
     return [
-      'Do not wipe EPHEMERAL until the other control planes have a quorum by themselves. If etcd is lost, run ',
+      'Do not wipe EPHEMERAL until the other control planes have quorum without this node. If etcd is lost, run ',
       conditional('ichor restore FILE'),
       ', which loses all changes since that backup.',
     ];
@@ -145,8 +145,8 @@ function wipe({ service, node, standing }: Renewal): Parts {
 }
 
 function lossOf({ dataOnEphemeral: data }: NodeEvidence): string {
-  if (data === undefined) return 'That erases images, logs and any claims on EPHEMERAL. Ichor could not list those.';
+  if (data === undefined) return 'That erases images, logs and any PVCs on EPHEMERAL. Ichor could not list the PVCs.';
   return data.length === 0
-    ? 'That erases images and logs. No claim is lost.'
+    ? 'That erases images and logs. No PVC is lost.'
     : `That erases images, logs and the data of ${listed(data)}.`;
 }

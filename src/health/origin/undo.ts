@@ -64,7 +64,7 @@ function unplannedUndo(flags: ApplyFlags): Undo {
     notes: [
       ' Before that run, ',
       inspect('ichor plan', ...flagWords(flags)),
-      ` shows what else it ${flags.prunes ? 'changes or removes' : 'changes'}, and the consents that it needs.`,
+      ` shows what else it ${flags.prunes ? 'changes or removes' : 'changes'}, and what you must confirm.`,
     ],
   };
 }
@@ -76,7 +76,7 @@ function plannedUndo({ flags, obstacle, also, later, needsDecision }: PlannedCur
     obstacle === undefined ? '' : ` ${obstacle}.`,
     also.length > 0 ? ` That run would also ${also.join('; ')}.` : '',
     later.length > 0 ? ` After the repair, it may also ${later.join('; ')}.` : '',
-    hasOthers && needsDecision ? ' To leave such a change out, first make the file say what runs now.' : '',
+    hasOthers && needsDecision ? ' To avoid such a change, first edit the file to match the cluster.' : '',
   ].join('');
   const command = (needsDecision ? conditional : cure)('ichor apply', ...flagWords(flags));
 

@@ -141,6 +141,6 @@ export function notRunResult(pod: Pod, events: readonly ObjectEvent[]): ProbeRes
     kind: isStuck ? 'stuck' : 'untested',
     open: !isStuck && !hasPodFailed(pod) ? 'starting' : undefined,
     node: nodeOf(pod),
-    why: messages.find(Boolean)?.trim() ?? `the pod is still ${pod.status.phase} after ${ROUND_MS / 1_000} s`,
+    why: messages.find(Boolean)?.trim() ?? `the pod is still ${pod.status.phase}`,
   };
 }

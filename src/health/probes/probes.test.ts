@@ -45,7 +45,7 @@ describe('a probe of the Node object', () => {
     ],
     ['waits', { kind: 'node-label', anyOf: ['a.b/c'] }, 'has no label a.b/c'],
     ['holds', { kind: 'node-address', range: '10.0.4.0/24' }, 'is in 10.0.4.0/24'],
-    ['fails', { kind: 'node-address', range: '10.0.5.0/24' }, 'by 10.0.4.111, which is not in 10.0.5.0/24'],
+    ['fails', { kind: 'node-address', range: '10.0.5.0/24' }, 'has 10.0.4.111, but needs an address in 10.0.5.0/24'],
   ])('returns `%s`', async (kind, probe, text) => {
     const answer = await askNode(probe, { reader, configMap, kubernetesNode: async () => NODE }, signal);
     expect(answer).toMatchObject({ kind, text: expect.stringContaining(text) });

@@ -8,7 +8,7 @@ import { conditional, type Remedy } from '../remedy.ts';
 import type { RuleEvidence } from '../needs.ts';
 
 const SEALED: Remedy = [
-  ` If the console shows "${LOCKED_VOLUME.text}", its STATE volume is locked, as after a firmware update: do not reinstall, and run `,
+  ` If the console shows "${LOCKED_VOLUME.text}", its STATE volume is locked, which can happen after a firmware update. Do not reinstall. Run `,
   conditional('ichor doctor MESSAGE'),
   ' with that line.',
 ];
@@ -29,7 +29,7 @@ export function asUnreachable(
   // The machines may just as well be dead, so this only adds to the rule's remedy.
   const permission =
     first !== undefined && mayLackPermission(first.state) && areAllSilent ? ` ${LOCAL_NETWORK_HINT}` : '';
-  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it is booting or hung.` : ''}${quorumNote(node, evidence)}${permission}`;
+  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), so it is either booting or hung.` : ''}${quorumNote(node, evidence)}${permission}`;
 
   // These port states suggest a problem on this computer, so override the rule's remedy, which assumes a fault on the node.
   const isBarred = first !== undefined && (first.state === 'no-route' || first.state === 'barred');
@@ -40,8 +40,8 @@ export function asUnreachable(
     subject: isOn ? node.name : undefined,
     summary: (nodes, isPlural) =>
       isPlural
-        ? `${nodes} do not answer: ${first === undefined ? why : describePort(first).replace(/^\S+/, `port ${first.port}`)}.${note}`
-        : `${nodes} does not answer: ${ports.map(describePort).join('; ') || why}.${note}`,
+        ? `${nodes} are unreachable: ${first === undefined ? why : describePort(first).replace(/^\S+/, `port ${first.port}`)}.${note}`
+        : `${nodes} is unreachable: ${ports.map(describePort).join('; ') || why}.${note}`,
     remedy: hint ?? (isBarred ? portHint(first.state) : isSealed ? [onNode, SEALED].flat() : onNode),
     normalDuring: isDisruptedByRun(node, evidence) ? ['run'] : [],
   };

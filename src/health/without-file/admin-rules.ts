@@ -1,7 +1,7 @@
 /** The rules that look at something that Talos shows only to os:admin. With a lesser role they still run, but their result is never good. */
 
 export const ONLY_FOR_ADMIN =
-  "what needs the role os:admin: machine configs, the nodes' certificates, TCP connections, kernel settings, mount options, and memory and I/O pressure";
+  "machine configs, the nodes' certificates, TCP connections, kernel settings, mount options, and memory and I/O pressure (these need the role os:admin)";
 
 const OF_MACHINE_CONFIG = [
   'booted-older-talos',

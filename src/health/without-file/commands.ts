@@ -1,6 +1,7 @@
 /** Makes the commands of a remedy work without a cluster file, wherever `talosctl` or a flag can do that. */
 import { shellWord } from '../../base/shell-word.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
+import { RUNBOOK_LEAD } from '../file-terms.ts';
 import type { Remedy, RemedyCommand } from '../remedy.ts';
 
 /** The commands of Ichor that take a talosconfig. */
@@ -38,7 +39,7 @@ export function withAccess(remedy: Remedy, node: string | undefined, evidence: E
     // A runbook is made of the file's entry for the machine.
     if (isRunbook(part)) return [];
     if (typeof part !== 'string') return [{ ...part, argv: translated(part) }];
-    return [withAccessFlags(isRunbook(parts[index + 1]) ? part.replace(/: $/, '') : part, flags)];
+    return [withAccessFlags(isRunbook(parts[index + 1]) ? part.replace(RUNBOOK_LEAD, '') : part, flags)];
   });
 }
 
@@ -94,5 +95,5 @@ export function importHint(
   const command = ['ichor', 'import', 'cluster', ...adminFlags(accessFlags), '--own-key', ...skips]
     .map(shellWord)
     .join(' ');
-  return `Ichor's commands other than \`doctor\` and \`status\` need a cluster file. \`${command}\` writes one, and changes nothing on the nodes.`;
+  return `Most Ichor commands need a cluster file. To create one without changing the nodes, run \`${command}\`.`;
 }

@@ -73,7 +73,7 @@ const findFormerAddress: Finder = onNodes((node, evidence) => {
 export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
   'hostname-changed': defineRule({
     ...hostnameChanged,
-    title: 'The node has another hostname than the Node at its address',
+    title: "The node's hostname differs from the Node at its address",
     needs: ['nodeObjects'],
     uses: [],
     find: findFormerNode,
@@ -88,19 +88,19 @@ export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
     find: findFormerAddress,
   },
   'other-cluster': {
-    why: "Its certificate is not signed by this cluster's Talos CA: the address is reused, or the disk comes from another cluster.",
+    why: "Its certificate is not signed by this cluster's Talos CA. The address is reused, or the disk comes from another cluster.",
     remedy:
       'Check which machine has that address. If it has replaced a node, reset it and send it a config of this cluster.',
   },
   'in-maintenance': {
     remedy: [
-      'Send it its machine config with the tool that made the cluster, or with ',
+      'Apply its machine config with the tool that created the cluster, or with ',
       conditional('talosctl apply-config --insecure -n ADDRESS --file FILE'),
       '.',
     ],
   },
   'etcd-unlisted-member': {
-    title: 'etcd has a member that is no control plane',
+    title: 'etcd has a member that is not a control plane',
     remedy: ['Remove the member with ', conditional('ichor remove NAME'), '.'],
   },
   'etcd-bad-argument': {
@@ -129,7 +129,7 @@ export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
     title: 'The node has a staged config',
     why: 'Any reboot of the node applies it.',
     remedy: [
-      'Check that the changes are meant. ',
+      'Check that the changes are intended. ',
       inspect('ichor talosctl NODE -- get machineconfig persistent -o yaml'),
       ' shows that config.',
     ],

@@ -161,7 +161,7 @@ function cacheWriteError(path: string, reason: unknown): IchorError {
   const isFull = reason instanceof Error && 'code' in reason && (reason.code === 'ENOSPC' || reason.code === 'EDQUOT');
   return new IchorError('failed', `${path} cannot be written: ${isFull ? 'the disk is full' : messageOf(reason)}`, {
     cause: reason,
-    hint: `${isFull ? 'Free some space, or choose' : 'Choose'} another folder for the cache with XDG_CACHE_HOME. The next run resumes the partial download.`,
+    hint: `${isFull ? 'Free some space, or choose' : 'Choose'} another directory for the cache with XDG_CACHE_HOME. The next run resumes the partial download.`,
   });
 }
 

@@ -2,7 +2,7 @@
  * Computes a disk's layout to the byte: system partitions, EPHEMERAL, then volumes in Talos' creation order (non-growing first, then by
  * smaller maximum, then by name).
  */
-import { binarySize, decimalAndBinarySize } from '../../base/byte-size.ts';
+import { binarySize, gigabytes } from '../../base/byte-size.ts';
 import {
   EPHEMERAL_MIN_BYTES,
   GPT_HEAD_BYTES,
@@ -186,7 +186,7 @@ function findingsOf(
     findings.push({
       severity: isStarved ? 'error' : 'warning',
       rule: 'disk-over-committed',
-      message: `${decimalAndBinarySize(sum)} do not fit on ${decimalAndBinarySize(budget.diskSizeBytes)}: short by ${decimalAndBinarySize(budget.overByBytes)}`,
+      message: `the partitions need ${gigabytes(sum)}, which is ${gigabytes(budget.overByBytes)} more than the disk's ${gigabytes(budget.diskSizeBytes)}`,
       hint: shrinkHint(budget),
     });
   }
@@ -196,7 +196,7 @@ function findingsOf(
     if (kind !== 'volume' || sizeBytes >= XFS_MIN_BYTES || sizeBytes < (wants[index]?.minBytes ?? 0n)) continue;
     findings.push({
       ...byRule('volume-below-xfs'),
-      message: `${label} gets only ${binarySize(Number(sizeBytes))}; below ${binarySize(Number(XFS_MIN_BYTES))} XFS is created with an unsupported option`,
+      message: `${label} gets only ${binarySize(Number(sizeBytes))}. Below ${binarySize(Number(XFS_MIN_BYTES))}, XFS is created with an unsupported option`,
       hint: 'Give the volume more room.',
     });
   }
@@ -224,5 +224,5 @@ function shrinkHint({ partitions, overByBytes }: DiskBudget): string {
     .toSorted((left, right) => (left.neededBytes > right.neededBytes ? 1 : -1))[0];
   if (volume === undefined || volume.neededBytes <= overByBytes)
     return 'Use a larger disk, or reduce the size of EPHEMERAL.';
-  return `Reduce ${volume.label} to ${decimalAndBinarySize(volume.neededBytes - overByBytes)} or less.`;
+  return `Reduce ${volume.label} to ${gigabytes(volume.neededBytes - overByBytes)} or less.`;
 }

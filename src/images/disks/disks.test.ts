@@ -182,8 +182,8 @@ test('the example setup exceeds a "2 TB" disk by an exact number of bytes, and f
   expect(budget.findings).toMatchObject([
     {
       rule: 'disk-over-committed',
-      message: '2014.7 GB (1876.3 GiB) do not fit on 2000.4 GB (1863.0 GiB): short by 14.3 GB (13.3 GiB)',
-      hint: 'Reduce u-blockfile-scratch to 485.7 GB (452.4 GiB) or less.',
+      message: "the partitions need 2014.7 GB, which is 14.3 GB more than the disk's 2000.4 GB",
+      hint: 'Reduce u-blockfile-scratch to 485.7 GB or less.',
     },
   ]);
   expect(planDiskBudget({ diskSizeBytes: 2048n * GB, system: UEFI, volumes: SETUP })).toMatchObject({

@@ -1,10 +1,10 @@
 /** Checks that a node's current or future install disk is large enough for the node's role. */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { binarySize } from '../../base/byte-size.ts';
 import { GIB, INSTALL_DISK_DOCUMENTED_BYTES, INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { describeDisk, type DiskFacts } from './disk.ts';
+import type { DiskFacts } from './disk.ts';
 
 export interface InstallDiskUse {
   readonly disk: DiskFacts;
@@ -32,7 +32,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
     return [
       {
         ...byRule('install-disk-too-small'),
-        message: `${describeDisk(use.disk)} is too small: Talos needs at least ${decimalAndBinarySize(INSTALL_DISK_MIN_BYTES)}`,
+        message: `${diskWithSize(use.disk)} is too small: Talos needs at least ${sizeText(INSTALL_DISK_MIN_BYTES)}`,
       },
     ];
   }
@@ -41,7 +41,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
     return [
       {
         ...byRule('install-disk-small'),
-        message: `${describeDisk(use.disk)} is below the ${decimalAndBinarySize(INSTALL_DISK_DOCUMENTED_BYTES)} that the documentation asks for`,
+        message: `${diskWithSize(use.disk)} is smaller than the ${sizeText(INSTALL_DISK_DOCUMENTED_BYTES)} that the Talos documentation requires`,
       },
     ];
   }
@@ -53,18 +53,21 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
   const wanted = hasWorkloads ? RECOMMENDED_BYTES.workloads : RECOMMENDED_BYTES.controlPlane;
   if (ephemeralBytes >= wanted - SYSTEM_BYTES) return [];
 
-  const { evictionBytes, largestImageBytes } = imageRoom(ephemeralBytes);
   const isCapped = BigInt(disk.sizeBytes) >= wanted;
+  const cause = isCapped
+    ? `EPHEMERAL on ${disk.devPath} is limited to ${sizeText(ephemeralBytes)}, which may be too small`
+    : `${diskWithSize(disk)} may be too small`;
+  const largestImage = sizeText(imageRoom(ephemeralBytes).largestImageBytes);
 
   return [
     {
       ...byRule('install-disk-tight'),
       message:
-        `${describeDisk(disk)} may be too small for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet starts evicting at ` +
-        `${decimalAndBinarySize(evictionBytes)}, and an image needs twice its size during a pull, so an image above ${decimalAndBinarySize(largestImageBytes)} is evicted before it runs`,
+        `${cause} for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}. ` +
+        `An image needs twice its size during a pull, so an image above ${largestImage} is evicted before it runs`,
       hint: isCapped
-        ? `Give EPHEMERAL a maxSize of ${decimalAndBinarySize(wanted - SYSTEM_BYTES)} or more.`
-        : `Use a disk of ${decimalAndBinarySize(wanted)} or more.`,
+        ? `Give EPHEMERAL a maxSize of ${sizeText(wanted - SYSTEM_BYTES)} or more.`
+        : `Use a disk of ${sizeText(wanted)} or more.`,
     },
   ];
 }
@@ -76,8 +79,17 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
   return [
     {
       ...byRule('install-disk-tight'),
-      message: `${describeDisk(disk)} may be too small for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
-      hint: `Use a disk of ${decimalAndBinarySize(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
+      message: `${diskWithSize(disk)} may be too small for a storage node. Unused images are not deleted until DiskPressure begins, and Longhorn then stops using the node’s disks`,
+      hint: `Use a disk of ${sizeText(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
     },
   ];
+}
+
+function diskWithSize({ devPath, sizeBytes }: DiskFacts): string {
+  return `${devPath} (${sizeText(BigInt(sizeBytes))})`;
+}
+
+/** Binary, like the limits that the sizes are compared with. */
+function sizeText(bytes: bigint): string {
+  return binarySize(Number(bytes));
 }

@@ -27,7 +27,7 @@ test('the declared volumes are compared with the declared disk, to the byte', as
   expect(budgetFindings(cluster)).toEqual([
     expect.objectContaining({ severity: 'error', rule: 'disk-over-committed', node: 'w-1' }),
   ]);
-  expect(budgetFindings(cluster)[0]?.message).toMatch(/`w-1`: .* GB \(.* GiB\) do not fit on 64\.4 GB \(60\.0 GiB\)/);
+  expect(budgetFindings(cluster)[0]?.message).toMatch(/`w-1`: the partitions need .* more than the disk's 64\.4 GB/);
   expect(budgetFindings(await clusterWith(`${VOLUMES}, proxmox: { disk: 64GiB }`))).toEqual([]);
 });
 

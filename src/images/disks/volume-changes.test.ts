@@ -29,7 +29,7 @@ function change(wanted: Partial<WantedVolume>, present: Partial<PresentVolume> =
 test('an unchanged volume needs no action, a new volume is created, and an undeclared volume keeps its data', () => {
   expect(change({})).toBe('nothing');
   expect(planVolumeChanges([], [WANTED], WORKER)).toMatchObject([
-    { kind: 'create', text: 'u-data is made with 500.0 GB (465.7 GiB)' },
+    { kind: 'create', text: 'u-data is created with 500.0 GB' },
   ]);
   expect(planVolumeChanges([PRESENT, { ...PRESENT, id: 'STATE' }], [], WORKER)).toMatchObject([
     { kind: 'leave', id: 'u-data' },
@@ -38,7 +38,7 @@ test('an unchanged volume needs no action, a new volume is created, and an undec
 
 test('shrinking a volume destroys it, and the message names the volume', () => {
   expect(change({ minSizeBytes: 400n * GB, maxSizeBytes: 400n * GB })).toBe(
-    'destroys: destroys u-data: it has 500.0 GB (465.7 GiB), above the maximum of 400.0 GB (372.5 GiB), and Talos never shrinks a partition',
+    'destroys: destroys u-data: it has 500.0 GB, above the maximum of 400.0 GB, and Talos never shrinks a partition',
   );
 });
 
@@ -58,7 +58,7 @@ test.each<[string, Partial<WantedVolume>, RegExp]>([
 
 test('a volume grows into the free space directly after it, up to its maximum', () => {
   expect(change({ maxSizeBytes: 800n * GB, grow: true }, { freeBehindBytes: 200n * GB })).toBe(
-    'grow: u-data grows at the next boot, from 500.0 GB (465.7 GiB) to 700.0 GB (651.9 GiB)',
+    'grow: u-data grows at the next boot, from 500.0 GB to 700.0 GB',
   );
   expect(change({ maxSizeBytes: 600n * GB, grow: true }, { freeBehindBytes: 200n * GB })).toMatch(/to 600\.0 GB/);
   expect(change({ maxSizeBytes: 800n * GB, grow: true })).toBe('nothing');
@@ -77,7 +77,7 @@ test.each([
   const loss = steps.findIndex((step) => step.startsWith('talosctl -n NODE reset'));
   expect(steps.findIndex((step) => step.includes('majority'))).toBeLessThan(loss);
   expect(steps.some((step) => step.includes('--drop-partition'))).toBe(how === 'drop');
-  expect(steps.at(-1)).toBe('wait until etcd on the node is a voter again');
+  expect(steps.at(-1)).toBe('wait until the node is a voting etcd member again');
   expect(worker?.kind === 'destroys' && worker.procedure.join(' ')).not.toMatch(/etcd/);
 });
 

@@ -2,7 +2,7 @@
  * Plans the changes from a node's current volumes to the wanted ones. Talos can grow a volume into the free space after it, but never shrinks,
  * moves, encrypts or reformats an existing one.
  */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isProvisioned } from '../../talos/volume-ids.ts';
 
@@ -86,7 +86,7 @@ function planCreation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeC
   return {
     kind: 'create',
     id,
-    text: `${id} is made${size === undefined ? '' : ` with ${decimalAndBinarySize(size)}`}`,
+    text: `${id} is created${size === undefined ? '' : ` with ${gigabytes(size)}`}`,
   };
 }
 
@@ -119,7 +119,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
   return {
     kind: 'grow',
     id: now.id,
-    text: `${now.id} grows at the next boot, from ${decimalAndBinarySize(now.sizeBytes)} to ${decimalAndBinarySize(reached)}`,
+    text: `${now.id} grows at the next boot, from ${gigabytes(now.sizeBytes)} to ${gigabytes(reached)}`,
   };
 }
 
@@ -150,7 +150,7 @@ function whyWrongSize(now: PresentVolume, want: WantedVolume): string | undefine
   const { sizeBytes } = now;
   const { maxSizeBytes: max } = want;
   if (sizeBytes !== undefined && max !== undefined && isClearlyAbove(sizeBytes, max))
-    return `it has ${decimalAndBinarySize(sizeBytes)}, above the maximum of ${decimalAndBinarySize(max)}, and Talos never shrinks a partition`;
+    return `it has ${gigabytes(sizeBytes)}, above the maximum of ${gigabytes(max)}, and Talos never shrinks a partition`;
 
   return whyTooSmall(now, want);
 }
@@ -161,7 +161,7 @@ function whyTooSmall({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wanted
   const { minSizeBytes: min, grow } = want;
   const growth = grow ? freeBehindBytes : 0n;
   if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
-  return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space that it can grow into' : 'it does not grow'}`;
+  return `it has ${gigabytes(sizeBytes)}, below the minimum of ${gigabytes(min)}, and ${grow ? 'there is not enough free space that it can grow into' : 'it does not grow'}`;
 }
 
 /** The reset erases EPHEMERAL with the only copy of etcd, and the restore makes the volume as the file declares it. */
@@ -221,7 +221,9 @@ function stepsAfterReset({ role, isAlone = false }: VolumeOwner): readonly strin
   // Restore the snapshot first, because `ichor apply` bootstraps a new etcd if it finds none.
   if (isAlone) return ['before any `ichor apply`: talosctl -n NODE bootstrap --recover-from=db.snapshot'];
   return [
-    role === 'controlplane' ? 'wait until etcd on the node is a voter again' : 'wait until the node is Ready again',
+    role === 'controlplane'
+      ? 'wait until the node is a voting etcd member again'
+      : 'wait until the node is Ready again',
   ];
 }
 

@@ -141,7 +141,7 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
     if (child.type !== 'part') reasons.push(`${child.path} (${child.type}) is built on it`);
   }
 
-  if (device.sizeBytes === 0) reasons.push('it has no medium inserted');
+  if (device.sizeBytes === 0) reasons.push('it has no media inserted');
   else if (device.sizeBytes < rules.imageBytes)
     reasons.push(
       `it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, and the image needs ${decimalAndBinarySize(BigInt(rules.imageBytes))}`,

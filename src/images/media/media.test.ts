@@ -67,7 +67,7 @@ test.each([
     '/dev/mapper/vg (lvm) is built on it',
   ],
   ['too small', { size: 50_000_000 }, 'it has 0.1 GB (0.0 GiB), and the image needs 0.1 GB (0.1 GiB)'],
-  ['without medium', { size: 0 }, 'it has no medium inserted'],
+  ['without medium', { size: 0 }, 'it has no media inserted'],
   [
     'as large as a disk',
     { size: 1_000_204_886_016 },

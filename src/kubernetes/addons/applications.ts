@@ -66,7 +66,7 @@ async function lacksPods(
 function routeOf({ spec }: Ingress): Route {
   const rule = spec.rules.find(({ host }) => /^[a-z\d.-]+$/.test(host));
   if (rule === undefined || !URL.canParse(`http://${rule.host}`))
-    return { unready: 'its Ingress names no single host' };
+    return { unready: 'its Ingress does not specify a single host' };
 
   const names = [rule.host, rule.host.replace(/^[^.]+/, '*')];
   const hasTls = spec.tls.some(({ hosts }) => hosts.length === 0 || hosts.some((name) => names.includes(name)));

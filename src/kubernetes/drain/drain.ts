@@ -171,7 +171,7 @@ function maxGracePeriodMs(listing: PodListing): number {
 
 const MAX_LISTED = 5;
 
-const BLOCKED_EVICTION_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
+const BLOCKED_EVICTION_HINT = 'Bring the missing replicas back or change the PodDisruptionBudget, then run this again.';
 const STUCK_TERMINATING_HINT =
   'A finalizer is removed by its controller; `kubectl describe pod` shows details. Then run this again.';
 

@@ -69,7 +69,7 @@ function replicatedVolumes(
     const { namespace, pvcName } = status.kubernetesStatus;
 
     return {
-      name: pvcName === '' ? name : `${name} (claim ${namespace}/${pvcName})`,
+      name: pvcName === '' ? name : `${name} (PVC ${namespace}/${pvcName})`,
       id: name,
       wanted: spec.numberOfReplicas,
       isIdle: status.state !== 'attached' && spec.offlineRebuilding !== 'enabled',

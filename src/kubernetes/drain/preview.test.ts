@@ -85,7 +85,7 @@ describe('the effect of a budget on a drain', () => {
         pods: [here, there],
         budgets: [budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 })],
       },
-      ['the budget n/pdb never allows evicting n/1: it needs all 2 pods'],
+      ['the PodDisruptionBudget n/pdb never allows evicting n/1: it needs all 2 pods'],
     ],
     [
       '1 of 1, maxUnavailable 1',
@@ -107,7 +107,7 @@ describe('the effect of a budget on a drain', () => {
         budgets: [budget({ ...full, expectedPods: 4, desiredHealthy: 3 })],
         nodes: [node('a'), node('b', 1), node('c', 1)],
       },
-      ['the budget n/pdb allows evicting only 1 of n/1, n/4, and no other node can run a replacement'],
+      ['the PodDisruptionBudget n/pdb allows evicting only 1 of n/1, n/4, and no other node can run a replacement'],
     ],
     [
       'another pod is unready',
@@ -115,7 +115,7 @@ describe('the effect of a budget on a drain', () => {
         pods: [here, there, pod('3', { node: 'c', ready: false })],
         budgets: [budget({ ...full, currentHealthy: 2, disruptionsAllowed: 0 })],
       },
-      ['the budget n/pdb allows no eviction now: 2 of 3 are healthy, and it needs 2; not ready: n/3'],
+      ['the PodDisruptionBudget n/pdb allows no eviction now: 2 of 3 are healthy, and it needs 2; not ready: n/3'],
     ],
     [
       'the pod here is unready, and the others satisfy the budget',
@@ -138,7 +138,7 @@ describe('the effect of a budget on a drain', () => {
     [
       'two budgets',
       { pods: [here, there, third], budgets: [budget(full), budget(full, { selector: {} }, 'all')] },
-      ['n/1 has 2 budgets (pdb, all), and Kubernetes does not evict a pod with several budgets'],
+      ['n/1 has 2 PodDisruptionBudgets (pdb, all), and Kubernetes does not evict a pod with more than one'],
     ],
     [
       'a Pending pod',
@@ -152,7 +152,7 @@ describe('the effect of a budget on a drain', () => {
     [
       'a budget not evaluated yet',
       { pods: [here], budgets: [budget({ observedGeneration: 0 })] },
-      ['the budget n/pdb allows no eviction: its controller has not processed it yet'],
+      ['the PodDisruptionBudget n/pdb allows no eviction: its controller has not processed it yet'],
     ],
   ])('%s', (_, parts, expected) => {
     expect(blocks(parts)).toEqual(expected);
@@ -254,7 +254,7 @@ describe('operator-managed budgets', () => {
     expect(previewDrain('a', loadOf(LONGHORN, {}), { without: new Set(['n/pdb']) })).toContainEqual(
       expect.objectContaining({
         blocks: true,
-        message: '--confirm suspends the budget n/pdb, which Longhorn uses to protect data',
+        message: '--confirm suspends the PodDisruptionBudget n/pdb, which Longhorn uses to protect data',
       }),
     );
   });

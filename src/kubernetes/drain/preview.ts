@@ -119,8 +119,8 @@ function overlappingBudgetRemarks(leaving: readonly PlacedPod[], budgets: readon
       kind: 'budget',
       blocks: true,
       isFinal: own.every((budget) => holdsForGood(budget, pod)),
-      message: `${podName(pod)} has ${own.length} budgets (${own.map(({ name }) => name).join(', ')}), and Kubernetes does not evict a pod with several budgets`,
-      hint: 'Change the selectors so that only one budget matches the pod.',
+      message: `${podName(pod)} has ${own.length} PodDisruptionBudgets (${own.map(({ name }) => name).join(', ')}), and Kubernetes does not evict a pod with more than one`,
+      hint: 'Change the selectors so that only one PodDisruptionBudget matches the pod.',
     };
   });
 }
@@ -142,14 +142,17 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
     return covered.length <= budget.allowed ? undefined : operatorRemark(name, operator, covered, scope);
 
   const blocking = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
-  const suspend = `\`--confirm suspend:budget/${name}\` suspends the budget while the node is down`;
+  const suspend = `\`--confirm suspend:budget/${name}\` suspends the PodDisruptionBudget while the node is down`;
   if (budget.unknown !== undefined)
-    return blocking(`the budget ${name} allows no eviction: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
+    return blocking(
+      `the PodDisruptionBudget ${name} allows no eviction: ${budget.unknown}`,
+      `Fix the PodDisruptionBudget. ${suspend}.`,
+    );
   if (budget.allowed === 0 && budget.desired >= budget.expected)
     return {
       ...blocking(
-        `the budget ${name} never allows evicting ${namesOf(covered)}: it needs all ${budget.expected} pods`,
-        `Add a replica or change the budget. ${suspend}.`,
+        `the PodDisruptionBudget ${name} never allows evicting ${namesOf(covered)}: it needs all ${budget.expected} pods`,
+        `Add a replica or change the PodDisruptionBudget. ${suspend}.`,
       ),
       isFinal: covered.some((pod) => holdsForGood(budget, pod)),
     };
@@ -157,7 +160,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
   if (budget.allowed === 0) {
     const unready = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
     return blocking(
-      `the budget ${name} allows no eviction now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${unready.length === 0 ? '' : `; not ready: ${namesOf(unready)}`}`,
+      `the PodDisruptionBudget ${name} allows no eviction now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${unready.length === 0 ? '' : `; not ready: ${namesOf(unready)}`}`,
       `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
     );
   }
@@ -166,7 +169,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
   return covered.length <= budget.allowed || stranded.length === 0
     ? undefined
     : blocking(
-        `the budget ${name} allows evicting only ${budget.allowed} of ${namesOf(covered)}, and no other node can run a replacement`,
+        `the PodDisruptionBudget ${name} allows evicting only ${budget.allowed} of ${namesOf(covered)}, and no other node can run a replacement`,
         `Make room on another node. ${suspend}.`,
       );
 }
@@ -181,12 +184,15 @@ function operatorRemark(
   const elsewhere = pods.filter((pod) => pod.isReady && open.has(pod.node ?? ''));
   const why = operator.whyNever?.({ node, leaving, elsewhere, replicated });
   if (why === undefined)
-    return remark('budget', `the drain waits for the budget ${name}: ${operator.name} ${operator.howItLifts}`);
+    return remark(
+      'budget',
+      `the drain waits for the PodDisruptionBudget ${name}: ${operator.name} ${operator.howItLifts}`,
+    );
 
   return {
     kind: 'budget',
     blocks: true,
-    message: `${operator.name} keeps the budget ${name}: ${why}`,
+    message: `${operator.name} keeps the PodDisruptionBudget ${name}: ${why}`,
     hint: operator.hint,
   };
 }
@@ -206,8 +212,8 @@ function suspendedOperatorBudgetRemarks(
     return {
       kind: 'budget',
       blocks: true,
-      message: `--confirm suspends the budget ${name}, which ${operator.name} uses to protect data`,
-      hint: `Omit that consent: ${operator.name} ${operator.howItLifts}.`,
+      message: `--confirm suspends the PodDisruptionBudget ${name}, which ${operator.name} uses to protect data`,
+      hint: `Omit that confirmation: ${operator.name} ${operator.howItLifts}.`,
     };
   });
 }
@@ -311,7 +317,7 @@ function outageRemarks(
   ];
 
   const broken = budgets.filter((budget) => staying.some((pod) => budgetSelectsPod(budget, pod))).map(budgetName);
-  const unenforced = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
+  const unenforced = broken.length === 0 ? '' : `. These PodDisruptionBudgets are not enforced: ${broken.join(', ')}`;
   const cause = doOthersMove ? 'some of its pods cannot move to another node' : 'no other node can take its pods';
 
   return [remark('outage', `${cause}, so ${fates.join('; ')}${unenforced}`)];

@@ -124,7 +124,7 @@ describe('disk checks on a machine in maintenance mode', () => {
     const [remark] = remarksOf([], { disks: [small] });
 
     expect(remark).toMatchObject({ severity: 'warning', rule: 'install-disk-tight' });
-    expect(remark?.message).toContain('an image above 11.5 GB (10.8 GiB) is evicted before it runs');
+    expect(remark?.message).toContain('an image above 10.8 GiB is evicted before it runs');
     expect(rulesOf([], { disks: [disk('sda', 4e9, { serial: 'S1', transport: 'ata' })] })).toEqual([
       'error install-disk-too-small',
     ]);

@@ -167,7 +167,7 @@ describe('the boot decider', () => {
     const stranger = served.scriptFor({ mac: '02:00:00:00:00:99' }, new Map([['mac', 'x']]));
 
     expect(node.text).toContain('kernel /assets/k a=1 talos.config=https://10.0.4.2:8443/config ||');
-    expect(stranger).toMatchObject({ gives: 'talos', why: 'it matches groups/g.json in the matchbox folder' });
+    expect(stranger).toMatchObject({ gives: 'talos', why: 'it matches groups/g.json in the matchbox directory' });
     expect(stranger.text).not.toContain('talos.config');
 
     installed.add('cp-1');

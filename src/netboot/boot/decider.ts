@@ -152,7 +152,7 @@ function scriptForNode(
 }
 
 function scriptForProfile({ server }: BootDeciderOptions, profile: MatchboxBoot): BootScript {
-  const why = `it matches groups/${visibleText(profile.group)}.json in the matchbox folder`;
+  const why = `it matches groups/${visibleText(profile.group)}.json in the matchbox directory`;
   return { gives: 'talos', why, text: profileScript(profile, [], server) };
 }
 

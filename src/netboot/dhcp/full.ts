@@ -89,7 +89,7 @@ export function answerLeaseRequest(query: LeaseQuery): LeaseAnswer {
       book.decline(mac, requestedIp);
       return {
         kind: 'silent',
-        problem: `${mac} found that ${requestedIp} is used by another machine: a different address will be offered`,
+        problem: `${mac} found that ${requestedIp} is used by another machine, so a different address will be offered`,
       };
     case MESSAGE_TYPE.release:
       book.forget(mac);

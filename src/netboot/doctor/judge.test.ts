@@ -77,7 +77,7 @@ describe('the netboot doctor', () => {
     ]);
 
     expect(unknown({ timelines })).toEqual([
-      expect.stringContaining('00:23:24:00:00:99 waits'),
+      expect.stringContaining('00:23:24:00:00:99 is waiting'),
       expect.stringContaining('cp-1 has stopped: it was told to start Talos'),
     ]);
   });

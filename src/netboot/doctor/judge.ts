@@ -95,7 +95,7 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
   const blocked = taken.filter(({ isShared }) => !isShared);
   const checks = blocked.map(({ name, owner }): NetbootCheck => ({
     state: 'wrong',
-    message: `${name} is in use${owner === undefined ? '' : ` by ${owner}`}: no boot server can start here`,
+    message: `${name} is in use${owner === undefined ? '' : ` by ${owner}`}, so the boot server cannot start`,
     hint: 'Stop that program, or serve from another computer. To change the HTTP port, use `--listen IP:PORT`.',
   }));
   if (checks.length > 0) return checks;
@@ -115,7 +115,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
     return [
       {
         state: 'unknown',
-        message: 'The search for other DHCP servers was skipped: another program uses UDP port 68',
+        message: 'The search for other DHCP servers was skipped, because another program uses UDP port 68',
         hint: 'Run this check as root, or while no DHCP client renews its address.',
       },
     ];
@@ -153,7 +153,7 @@ function judgeAddresses(
     return [
       {
         state: 'wrong',
-        message: `${message}: two machines may get the same address`,
+        message: `${message}, so two machines may get the same address`,
         hint: 'Switch one of the DHCP servers off. `ichor serve netboot` assigns addresses only with --addresses.',
       },
     ];
@@ -165,7 +165,7 @@ function judgeAddresses(
   return [
     {
       state: 'wrong',
-      message: `No DHCP server assigns addresses on this network: none has answered within ${MAX_PROBE_MS / 1000} s`,
+      message: `No DHCP server assigns addresses on this network. None answered within ${MAX_PROBE_MS / 1000} s`,
       hint: `Switch on the router’s DHCP server, or check that this computer is in the machines’ network.${isContained ? ' A container needs `--network host`.' : ''}`,
       symptom: 'PXE-1',
     },
@@ -199,7 +199,7 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
       return [
         {
           state: 'unknown',
-          message: `${name} waits: it is not in the cluster file`,
+          message: `${name} is waiting, because it is not in the cluster file`,
           hint: '`ichor add` lists such machines, and can add them to the cluster file.',
         },
       ];

@@ -10,7 +10,7 @@ export interface OfferProblem {
 }
 
 const HINT =
-  'Remove the boot file and the boot server from the settings of that DHCP server (filename, next-server, options 60, 66 and 67): Ichor needs none of them.';
+  'Remove the boot file and the boot server from the settings of that DHCP server (filename, next-server, options 60, 66 and 67). Ichor needs none of them.';
 
 /** Returns undefined if the offer has no boot file, or if it correctly sends every machine to our server (`address` and `http`). */
 export function problemOfOffer(offer: FoundDhcpServer, address: string, http: string): OfferProblem | undefined {
@@ -23,7 +23,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     const isUrl = file.includes('://');
     if (isUrl || from !== address)
       return {
-        message: `${offer.address} tells machines to boot ${file}${isUrl ? '' : ` from ${from}`}: some machines will follow that offer`,
+        message: `${offer.address} tells machines to boot ${file}${isUrl ? '' : ` from ${from}`}. Some machines will follow that offer`,
         hint: HINT,
         symptom: from === offer.address ? 'PXE-2' : 'PXE-4',
       };
@@ -32,7 +32,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     const sends = `${offer.address} directs machines to this server to fetch ${file}`;
     if (firmware === undefined)
       return {
-        message: `${sends}, which this server does not have: some machines will follow that offer`,
+        message: `${sends}, which this server does not have. Some machines will follow that offer`,
         hint: HINT,
         symptom: 'PXE-5',
       };

@@ -48,7 +48,7 @@ export class PublicFolder {
   #classifyFile(path: string): PublicFile {
     const real = realpathSync(join(this.#folder, path));
     const parts = relative(realpathSync(this.#folder), real).split(sep);
-    if (parts[0] === '..') return { kind: 'link', path, why: 'is a link that leads out of the folder' };
+    if (parts[0] === '..') return { kind: 'link', path, why: 'is a link that leads out of the directory' };
 
     // The history in `.git` is compressed, and may hold keys that were deleted since.
     if (parts.some((part) => part.startsWith('.'))) return { kind: 'hidden', path, why: 'is hidden' };

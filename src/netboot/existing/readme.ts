@@ -11,8 +11,8 @@ export function netbootReadme(request: NetbootRequest): string {
   );
   const serve =
     kind === 'matchbox'
-      ? `Serve this folder with matchbox: \`matchbox -address 0.0.0.0:PORT -data-path . -assets-path ./assets\`, so it answers at ${server}.`
-      : `Serve this folder as the document root of any HTTP server, so it answers at ${server}.`;
+      ? `Serve this directory with matchbox: \`matchbox -address 0.0.0.0:PORT -data-path . -assets-path ./assets\`, so it answers at ${server}.`
+      : `Serve this directory as the document root of any HTTP server, so it answers at ${server}.`;
   const firmware = firmwareFor({ ...request, script: firstScript(request) });
 
   return `# Network boot of ${cluster}
@@ -36,7 +36,7 @@ ${imagesOf(targets)
   .join('\n')}
    The images are included only with \`--download\`. The kernel arguments are ${isFromFactory ? 'the factory’s own for this version' : 'computed locally; `--download` fetches them from the factory'}.
 3. Put iPXE on the TFTP server at ${tftp}: ${firmware.map(({ file }) => `\`${file}\``).join(', ')} (Debian's package \`ipxe\` has the first two under
-   /usr/lib/ipxe; https://ipxe.org has all) and \`tftp/autoexec.ipxe\` beside them, which iPXE 2 runs by itself.
+   /usr/lib/ipxe; https://ipxe.org has all) and \`tftp/autoexec.ipxe\` beside them, which iPXE 2 runs automatically.
 4. Tell machines where to boot from, in one of these ways:
    - \`dhcp/dnsmasq-proxy.conf\`: a dnsmasq beside the router, which stays as it is.
    - \`dhcp/dnsmasq-dhcp.conf\`, \`dhcp/isc-dhcpd.conf\`, \`dhcp/kea-dhcp4.conf\`: for your existing DHCP server. Only the listed machines get boot options.

@@ -160,7 +160,7 @@ async function scriptFor(
   let script = ask();
 
   if (script.gives === 'wipe' && wipes !== undefined) {
-    const why = 'the store does not answer, and another server may have wiped its disk already';
+    const why = 'the state store is unreachable, and another server may have wiped its disk already';
     script = (await wipes.catchUp()) ? ask() : { ...script, gives: 'hold', why, text: wipes.holdScript(why) };
   }
 

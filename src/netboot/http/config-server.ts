@@ -243,7 +243,7 @@ class ConfigServerCore {
   /** Answers 503 and keeps the grant, so that Talos retries with the same token. */
   async #postpone(token: string, grant: Grant): Promise<Answer> {
     this.#grants.putBack(token, grant, this.#now());
-    const why = 'the store does not answer, and another server may already have served this config';
+    const why = 'the state store is unreachable, and another server may already have served this config';
     await this.#emit({ kind: 'turned-away', address: grant.machine.address, why });
     return textAnswer(503, 'Ask again.\n');
   }

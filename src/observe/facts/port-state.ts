@@ -39,12 +39,12 @@ export const LOCAL_NETWORK_HINT =
   'If no machine answers, allow your terminal in System Settings > Privacy & Security > Local Network.';
 
 const PORT_STATE_TEXTS: Readonly<Record<PortState, string>> = {
-  open: 'is open, but the service behind it does not answer',
-  refused: 'refuses connections: a host is up at this address, but nothing listens on the port',
+  open: 'is open, but does not respond',
+  refused: 'refuses connections (a host is up, but nothing listens on the port)',
   filtered: 'times out (host down, or port filtered)',
-  'no-host': 'cannot be reached: the network is there, but no machine on it has the address',
-  'no-route': 'cannot be reached: this computer has no route to its network',
-  barred: 'is closed from here: this computer blocks the connection',
+  'no-host': 'cannot be reached (no machine on the network has this address)',
+  'no-route': 'cannot be reached (this computer has no route to its network)',
+  barred: 'is blocked by this computer',
 };
 
 const BARRIERS: Readonly<Record<Barrier, string>> = {
@@ -53,12 +53,12 @@ const BARRIERS: Readonly<Record<Barrier, string>> = {
 };
 
 const HINTS: Readonly<Record<PortState, string>> = {
-  open: 'A machine that has just started needs a minute. If this persists, look at its console: Talos may hang, or something else may listen there. A reboot often fixes it.',
+  open: 'A machine that has just started needs a minute. If this persists, check its console. Talos may be hung, or another program may use the port. A reboot often fixes it.',
   refused:
-    'Wait for the machine to boot. If this persists, the machine does not run Talos (look at its console and its boot medium), or a firewall rejects the port.',
+    'Wait for the machine to boot. If this persists, the machine does not run Talos (check its console and boot media), or a firewall rejects the port.',
   filtered: 'Check that it is powered on, has this address, and that no firewall blocks TCP port 50000.',
   'no-host':
-    'Check the power, cable, VLAN and address of the machine; `ichor discover` lists the addresses that answer.',
+    'Check the power, cable, VLAN and address of the machine. `ichor discover` lists the addresses that answer.',
   'no-route': 'Check the route or VPN to its network on this computer, and `network.subnet`.',
   barred: 'Allow outgoing TCP port 50000 in the firewall of this computer.',
 };

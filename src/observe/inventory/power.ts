@@ -62,7 +62,7 @@ export function whyContradicted(seen: NodeObservation): Miswiring | undefined {
   if (state !== 'off' || by === undefined || !isAnswering(seen)) return undefined;
   return {
     message: `${METHOD_TITLES[by]} reports ${seen.node} as powered off, but the node answers`,
-    hint: `The power device is wired to another machine, or \`power.${by}\` names the wrong device or too high a \`minWatts\`.`,
+    hint: `The power device is wired to another machine, or \`power.${by}\` specifies the wrong device, or \`minWatts\` is too high.`,
   };
 }
 

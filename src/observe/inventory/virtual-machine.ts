@@ -78,7 +78,7 @@ export function managedVm({
     case 'unread':
       throw refusal(
         `Ichor cannot read the VM of ${name}: ${vm.why}`,
-        "Check `proxmox.url` and the token, and that the VM's host is on. `proxmox.url` may name any host of the Proxmox cluster.",
+        "Check `proxmox.url` and the token, and that the VM's host is on. `proxmox.url` can point to any host of the Proxmox cluster.",
         'unreachable',
       );
     case 'adoptable':

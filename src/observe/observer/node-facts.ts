@@ -125,7 +125,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   pciDevices: async ({ connection, options, needsDevices }) =>
     needsDevices?.() === true
       ? read(await readAll(connection.session, pciDeviceKind, options), 'PCIDevices')
-      : unread('the cluster file names no PCI device'),
+      : unread('the cluster file specifies no PCI device'),
   systemDisk: async ({ connection, options }) => read(await readSystemDisk(connection.session, options), 'SystemDisks'),
   volumes: async ({ connection, options }) =>
     read(await readVolumes(connection.session, options), 'VolumeStatuses, DiscoveredVolumes, MountStatuses'),

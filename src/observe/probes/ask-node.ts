@@ -210,7 +210,7 @@ async function askResource(probe: ProbeOfKind<'resource' | 'volume'>, reader: No
   if (probe.kind === 'volume') {
     const volume = await readOne(reader.session, volumeStatusKind, probe.id, reader.options);
     if (volume === undefined) return fails(`there is no volume ${probe.id}`);
-    return passOrFail(probe, volume.phase === 'ready', `the volume ${probe.id} is ${volume.phase}`);
+    return passOrFail(probe, volume.phase === 'ready', `the volume ${probe.id} is not ready (${volume.phase})`);
   }
 
   const { namespace, type, id } = probe;
@@ -255,7 +255,7 @@ function askNodeObject(
       return passOrFail(
         probe,
         stray === undefined && node.internalIps.length > 0,
-        `Kubernetes knows the node by ${stray ?? 'no address'}, which is not in ${probe.range}`,
+        `the Node has ${stray ?? 'no address'}, but needs an address in ${probe.range}`,
       );
     }
   }

@@ -38,7 +38,7 @@ export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<Pr
 
 async function whyUnmet({ path, lacks, contains }: GateCondition, reader: NodeReader): Promise<string | undefined> {
   if ((await reader.file(path)) === undefined) return `${path} does not exist`;
-  if (lacks !== undefined && (await hasText(reader, path, lacks))) return `${path} names ${lacks}`;
+  if (lacks !== undefined && (await hasText(reader, path, lacks))) return `${path} contains ${lacks}`;
   if (contains !== undefined && !(await hasText(reader, path, contains))) return `${path} has no ${contains}`;
   return undefined;
 }

@@ -30,9 +30,7 @@ export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): 
   const folders = foldersOf(config, nodeName);
   if (folders === undefined) return fails(`the config.json of ConfigMap ${configMap} cannot be read`);
   if (folders.length === 0)
-    return fails(
-      `local-path-provisioner refuses volumes here: its nodePathMap names neither ${nodeName} nor a default`,
-    );
+    return fails(`local-path-provisioner refuses volumes here: its nodePathMap has neither ${nodeName} nor a default`);
 
   if (mountedAt === undefined)
     return fails(`${volume} is not mounted, but the provisioner already uses ${folders.join(', ')}`);

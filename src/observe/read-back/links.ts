@@ -18,7 +18,7 @@ import {
 } from './read-back.ts';
 
 const UNTIL_LINK =
-  'the node has the link that the file names, and the kernel accepts the value; `ichor doctor` looks for the cause';
+  'the node has the link that the file specifies, and the kernel accepts the value; `ichor doctor` looks for the cause';
 
 export const address: ReadBack = {
   reads: ['AddressStatuses'],
@@ -36,7 +36,7 @@ export const route: ReadBack = {
   reads: ['RouteStatuses'],
   isKernelState: true,
   until:
-    'its link is up and has an address in the network of the gateway, and neither META nor cloud-init names another gateway',
+    'its link is up and has an address in the network of the gateway, and neither META nor cloud-init sets another gateway',
   expectations: ({ effective }) =>
     expectAmong(
       'route',

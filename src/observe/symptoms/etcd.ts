@@ -50,6 +50,6 @@ export function describeAlarm(alarm: EtcdAlarmName): Pick<NodeProblem, 'message'
       }
     : {
         message: 'etcd has the alarm CORRUPT: the data of a member differs from that of the others',
-        hint: '`ichor etcd alarms` names the member. Take it out of etcd as `ichor doctor etcd-corrupt` describes, or restore a backup; do not disarm the alarm until then.',
+        hint: '`ichor etcd alarms` shows the member. Remove it as `ichor doctor etcd-corrupt` describes, or restore a backup. Do not disarm the alarm until then.',
       };
 }

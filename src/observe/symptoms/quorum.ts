@@ -12,10 +12,10 @@ export interface MemberView {
 }
 
 export const PEER_CHECK_HINT =
-  'Check that the control planes reach each other on TCP port 2380, at the addresses that etcd has for them. etcd then recovers by itself.';
+  "Check that the control planes can reach each other's etcd peer addresses on TCP port 2380. etcd then recovers automatically.";
 
 const LOST_QUORUM_HINT =
-  'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
+  'Bring the other control planes back, and etcd recovers automatically. If they are permanently lost, `ichor backup` saves the remaining data, and `ichor restore FILE` restores it.';
 
 export async function readMemberView(
   node: string,
@@ -46,7 +46,7 @@ export function explainMissingLeader(views: readonly MemberView[]): Pick<NodePro
   if (nodesIn('unknown').length >= majorityOf(views.length)) return undefined;
 
   return {
-    message: 'etcd has lost quorum, so Kubernetes does not work',
+    message: 'etcd has lost quorum, so the Kubernetes API is down',
     hint: lostQuorumHint(views.length - nodesIn('absent').length, views.length),
   };
 }

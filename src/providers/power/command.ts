@@ -31,7 +31,7 @@ export function createCommands(
     if (code === 0) return lastLine(stdout);
 
     throw new IchorError('failed', `${label} ended with ${code}: ${lastLine(`${stdout}\n${stderr}`) || 'no output'}`, {
-      hint: 'Run that command by hand in the folder of the cluster file.',
+      hint: 'Run that command by hand in the directory of the cluster file.',
     });
   };
   const read = async (signal: AbortSignal): Promise<PowerReading> => {

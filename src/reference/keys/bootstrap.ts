@@ -77,7 +77,7 @@ export const BOOTSTRAP_KEYS: KeyEntries = {
     'addon',
   ],
   'bootstrap.secrets[].namespace': [
-    'The namespace of objects that name none.',
+    'The namespace of objects that specify none.',
     'that of the GitOps tool, or default',
     'external-secrets',
     'addon',

@@ -21,7 +21,7 @@ export const FEATURE_RULES = {
   ],
   'backup-keys-unnamed': [
     'error or warning',
-    "A backup job needs the bucket's keys, and the file does not name them. It is a warning if the cluster already has keys, which it keeps.",
+    "A backup job needs the bucket's keys, and the file does not specify them. It is a warning if the cluster already has keys, which it keeps.",
     'Set `backup.s3.accessKeyId` and `backup.s3.secretAccessKey` to a key for that bucket alone.',
     'in-plan',
   ],

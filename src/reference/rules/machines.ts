@@ -231,7 +231,7 @@ export const MACHINE_RULES = {
   ],
   'kubernetes-waits-for-file': [
     'notice',
-    "A component's new settings name a file of `machine.files`, so its upgrade waits for the reboot that writes the file.",
+    "A component's new settings use a file of `machine.files`, so its upgrade waits for the reboot that writes the file.",
     'Add `--confirm reboot:NODE`.',
   ],
   'manifest-stays': [
@@ -269,7 +269,7 @@ export const MACHINE_RULES = {
   ],
   'cni-link-missing': [
     'warning',
-    "A machine of a new cluster has none of the links that Cilium's `devices` names.",
+    "A machine of a new cluster has none of the links listed in Cilium's `devices`.",
     'Specify a link that every node has, or a pattern.',
     { breaks: ['install'] },
   ],

@@ -167,7 +167,7 @@ export const NODE_RULES = {
   ],
   'encrypted-volume-untrimmed': [
     'notice',
-    "Talos' weekly trim leaves out an encrypted volume of a VM, so a thin pool never gets its free space back.",
+    "Talos's weekly trim leaves out an encrypted volume of a VM, so a thin pool never gets its free space back.",
     'Set `allowDiscards: true` in its `encryption`.',
   ],
   'vm-one-host': [

@@ -88,7 +88,7 @@ function matchingRule({ config, text }: RulesFile, path: string) {
   }
 
   throw new IchorError('invalid-input', `${config} has no creation rule that matches ${local}`, {
-    hint: 'Add a rule whose path_regex matches the file; sops refuses to encrypt the file as well.',
+    hint: 'Add a rule whose path_regex matches the file. sops needs such a rule too.',
   });
 }
 

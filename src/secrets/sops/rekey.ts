@@ -130,8 +130,8 @@ export function refuseOtherKeys({ file, metadata }: OpenedSops): void {
 
   const why =
     keyGroups === undefined
-      ? `is also encrypted for ${otherKeys.join(', ')} keys, which --age cannot name`
-      : 'splits its key among key groups, which --age cannot name';
+      ? `is also encrypted for ${otherKeys.join(', ')} keys, which --age cannot specify`
+      : 'splits its key among key groups, which --age cannot specify';
   throw new IchorError('invalid-input', `${file} ${why}`, {
     hint: `${NOTHING_CHANGED} List the keys in .sops.yaml, and run \`ichor secrets recipients ${shellWord(file)}\`.`,
   });

@@ -167,7 +167,7 @@ export class ClusterAlerts {
   }
 
   #warn(reason: unknown): void {
-    const text = `A restart may repeat alerts, since the store cannot be used: ${messageOf(reason)}`;
+    const text = `A restart may repeat alerts, because Ichor cannot save its state: ${messageOf(reason)}`;
     this.#options.log.warn({ event: 'store-failed', cluster: this.#cluster }, text);
   }
 }

@@ -73,7 +73,7 @@ class Pinger {
 
     // Polls that end during a slow ping count for the next one, so nothing queues up.
     this.#round ??= this.#pingIfAllPolled()
-      .catch((reason: unknown) => this.#report(`the store cannot be used: ${messageOf(reason)}`))
+      .catch((reason: unknown) => this.#report(`the state store cannot be used: ${messageOf(reason)}`))
       .finally(() => (this.#round = undefined));
   }
 

@@ -21,7 +21,7 @@ export async function sendTestAlert(webhooks: readonly Webhook[], log: Log, now:
   const attempts = webhooks.map(async ({ name: webhook, send }) => {
     const failure = await send(change);
     if (failure === undefined)
-      log.info({ event: 'test-alert', webhook }, `The ${webhook} webhook took the test alert.`);
+      log.info({ event: 'test-alert', webhook }, `The ${webhook} webhook accepted the test alert.`);
     else log.error({ event: 'webhook-failed', webhook }, `The ${webhook} webhook failed: ${failure.why}.`);
 
     return failure === undefined ? [] : `${webhook} (${failure.why})`;

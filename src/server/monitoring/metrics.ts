@@ -40,7 +40,7 @@ export function createMetrics(
     return [[(user + system) / 1e6]];
   });
   add('ichor_process_resident_memory_bytes', 'Memory of the service.', [], () => [[process.memoryUsage.rss()]]);
-  add('ichor_source_readable', '0 while the folders or the repository of the files cannot be read.', [], () => [
+  add('ichor_source_readable', '0 while the directories or the repository of the files cannot be read.', [], () => [
     [watch.sourceError === undefined],
   ]);
   add('ichor_store_reachable', '0 while a shared store cannot be used.', [], () => [[isStoreDown?.() !== true]]);

@@ -154,7 +154,7 @@ export class ViewApi {
   async claims(name: string, node: string): Promise<model.ClaimsView> {
     const { opened, poll } = await this.#requirePoll(name);
     return this.#claims.get([name, requireObservedNode(poll, node).node], USAGE_CACHE_MS, async () => ({
-      claims: await this.#withRequestTimeout(opened, `listing the claims of ${node}`, (host) =>
+      claims: await this.#withRequestTimeout(opened, `listing the PVCs of ${node}`, (host) =>
         readNodeClaims(host, opened, poll.observation, node),
       ),
     }));
@@ -221,7 +221,7 @@ export class ViewApi {
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
     const { opened, poll } = await this.#requirePoll(name);
     const seen = requireObservedNode(poll, node);
-    if (!isReachable(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
+    if (!isReachable(seen)) throw new IchorError('unreachable', `${node} is unreachable, so its logs cannot be read`);
 
     const tail = await this.#logs.get([name, node, log], NODE_CACHE_MS, () =>
       this.#withRequestTimeout(opened, `reading the log of ${node}`, (host) =>

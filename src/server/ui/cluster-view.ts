@@ -360,7 +360,8 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
   if (spare < 0) return { word, tone: 'bad', detail: 'no quorum' };
   if (alarms.length > 0) return { word, tone: 'bad', detail: `alarm: ${alarms.join(', ')}` };
 
-  const detail = spare === 0 ? 'quorum; cannot lose a member' : `quorum; can lose ${counted(spare, 'member')}`;
+  const detail =
+    spare === 0 ? 'has quorum, but cannot lose a member' : `has quorum, and can lose ${counted(spare, 'member')}`;
   return { word, tone: healthy < etcd.size ? 'warning' : 'good', detail };
 }
 

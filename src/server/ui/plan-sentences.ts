@@ -96,7 +96,7 @@ export function consequencesOf(input: PlanViewInput): readonly Consequence[] {
     ),
     ...as(
       'warning',
-      missingConsents.map(({ label, text }) => `The run needs your consent, \`${label}\`, to this: ${text}`),
+      missingConsents.map(({ label, text }) => `You must confirm this with \`${label}\`: ${text}`),
     ),
     ...as('warning', outageSentences(input, outages)),
     ...as(
@@ -130,8 +130,8 @@ function revertSentences(input: PlanViewInput): readonly string[] {
   };
 
   return [
-    ...sentence('config', (nodes) => `If the new settings break the cluster, Ichor takes them back on ${nodes}`),
-    ...sentence('version', (nodes) => `If the upgrade of ${nodes} breaks a node, Ichor takes it back there`),
+    ...sentence('config', (nodes) => `If the new settings break the cluster, Ichor reverts them on ${nodes}`),
+    ...sentence('version', (nodes) => `If the upgrade of ${nodes} breaks a node, Ichor rolls that node back`),
     ...input.plan.steps
       .flatMap((step) => traitsOf(step).changesValues ?? [])
       .map(({ title }) => `If the new values of ${title} break the cluster, Ichor restores the previous ones`),
@@ -167,6 +167,6 @@ function heldSentences(input: PlanViewInput): readonly string[] {
   return [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, held]) => {
     const { path: _, ...alone } = plan;
     const later = outcomeSentences({ ...input, plan: { ...alone, findings: [], steps: held.map(({ step }) => step) } });
-    return [`A part waits for its maintenance window, ${until}.`, ...later.map(({ text }) => text)].join(' ');
+    return [`Part of the plan waits for its maintenance window, ${until}.`, ...later.map(({ text }) => text)].join(' ');
   });
 }

@@ -128,9 +128,9 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
 }
 
 function headlineOf(input: PlanViewInput): string {
-  if (isStopped(input.plan)) return 'A run would stop before its first change: see the errors.';
+  if (isStopped(input.plan)) return 'The plan has errors, so it cannot run.';
   if (input.plan.steps.length > 0) return capitalised(planHeadline(input));
-  return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
+  return isEmpty(input.plan) ? emptyPlanText(input) : 'The cluster differs from the file, but no step can run now.';
 }
 
 function silentHeadline(silent: readonly string[], plan: Plan): string {

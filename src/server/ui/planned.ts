@@ -71,7 +71,7 @@ function isAway({ reached, facts }: NodeObservation): boolean {
 }
 
 function describeWork({ run, rebooting = [] }: PollResult, away: readonly string[]): string {
-  if (run?.isBringUp) return 'A run is bringing the cluster up. It reports what goes wrong.';
+  if (run?.isBringUp) return 'A run is bringing the cluster up. The run reports any errors.';
   if (run === undefined) return `A planned reboot of ${nodeNames(rebooting)} is in progress.`;
 
   return `A run is ${away.length === 0 ? 'changing this cluster' : `updating ${nodeNames(away)}`}: ${run.holder}`;

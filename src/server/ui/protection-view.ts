@@ -19,8 +19,8 @@ const TAKEN_BY: Readonly<Record<BackupSource, string>> = {
 
 const NO_VOLUMES: Note = {
   tone: 'idle',
-  text: 'These backups hold etcd, with the objects of Kubernetes. They hold no data of any volume.',
-  hint: 'The feature `volume-backup` saves the PVCs of local-path. Longhorn and Ceph have their own tools.',
+  text: 'These etcd backups contain the Kubernetes objects, but no volume data.',
+  hint: 'The feature `volume-backup` backs up local-path PVCs. Longhorn and Ceph have their own tools.',
 };
 
 const PROTECTION_RULES: ReadonlySet<string> = new Set([

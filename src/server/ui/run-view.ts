@@ -84,7 +84,7 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
   ].flatMap(([verb, alike]) => (verb === undefined ? [] : `${verb} ${nodesInProse(alike.map(([node = '']) => node))}`));
   if (parts.length > 0) return `The run ${parts.join(', and ')}.`;
 
-  return steps.length > 0 ? 'The run changed objects in the cluster, and no node.' : 'The run changed nothing.';
+  return steps.length > 0 ? 'The run changed objects in the cluster, but no node.' : 'The run changed nothing.';
 }
 
 /** Every successful `apply` ends with "NAME is up", which tells one run from no other. Its remark stays. */

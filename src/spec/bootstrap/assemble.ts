@@ -63,7 +63,7 @@ function isReferenced(written: SecretInput): written is ReferencedInput {
 function referencedSecret({ name, namespace, data }: ReferencedInput, path: Path, input: Assembly): ReferencedSecret {
   const references = Object.entries(data).flatMap(([key, written]) => {
     const reference = parseSecretReference(written, fileAt(path, input));
-    if (reference === undefined) input.unreadable.push({ why: `${key} of ${name} is no valid reference`, path });
+    if (reference === undefined) input.unreadable.push({ why: `${key} of ${name} is not a valid reference`, path });
 
     return reference === undefined ? [] : [[key, reference] as const];
   });
@@ -93,7 +93,7 @@ function withOverrides(items: readonly BootstrapChart[], input: Assembly): reado
     if (!isInGit(item) || isCniOfFile || namesRepository(input)) return item;
 
     input.unreadable.push({
-      why: `${name} needs a template in ${helmfile}, and \`gitops\` names no repository to look it up in`,
+      why: `${name} needs a template in ${helmfile}, and \`gitops\` specifies no repository to look it up in`,
       path,
     });
 
@@ -163,7 +163,7 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
       input.findings.push({
         ...byRule('helmfile-hooks'),
         message: `Ichor does not run the \`hooks\` of ${hooked.join(', ')} in ${file}`,
-        hint: 'Ichor waits for pods and CRDs by itself. Put the objects that a hook applies into Git, or into a chart.',
+        hint: 'Ichor waits for pods and CRDs automatically. Put the objects that a hook applies into Git, or into a chart.',
         ...where,
       });
 
@@ -174,7 +174,7 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
 
       input.findings.push({
         ...byRule('helmfile-values-missing'),
-        message: `${release.name} is looked up in Git by name, because ${file} names the missing file ${missingFile}`,
+        message: `${release.name} is looked up in Git by name, because ${file} refers to the missing file ${missingFile}`,
         hint: 'Correct the path, if the helmfile should give its version and values.',
         ...where,
       });

@@ -233,7 +233,7 @@ const REASONS: readonly Reason[] = [
     matches: ({ was, is, ...setting }) =>
       INSTALL_KERNEL_ARGUMENTS.is(setting) &&
       jsonText(withoutPlatformArgument(was)) === jsonText(withoutPlatformArgument(is)),
-    reason: 'the installer writes `talos.platform` by itself',
+    reason: 'the installer writes `talos.platform` automatically',
     isSameMeaning: true,
   },
   {

@@ -71,8 +71,8 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxData {
   }
 
   if (machines.length === 0)
-    throw new IchorError('not-found', 'no group in this matchbox folder selects a machine by MAC, UUID or serial', {
-      hint: 'Specify matchbox’s -data-path folder, which contains groups/ and profiles/.',
+    throw new IchorError('not-found', 'no group in this matchbox directory selects a machine by MAC, UUID or serial', {
+      hint: 'Specify matchbox’s -data-path directory, which contains groups/ and profiles/.',
     });
 
   return {

@@ -126,7 +126,7 @@ function copyNote(place: string, file: string): ImportNote {
 }
 
 function howToMakeReadable(file: string): string {
-  return `To make a text readable, run \`ichor secrets decrypt ${file}\` in the cluster file’s folder, and check that the text has no secret. Then write it into its patch in place of \`\${NAME}\`, and remove NAME from \`variables\`.`;
+  return `To make a text readable, run \`ichor secrets decrypt ${file}\` in the cluster file’s directory, and check that the text has no secret. Then write it into its patch in place of \`\${NAME}\`, and remove NAME from \`variables\`.`;
 }
 
 /**
@@ -155,7 +155,7 @@ export function exposedVariableNotes(text: string, variableValues: readonly stri
 
     const [, key = 'a value'] = /^[\s-]*([a-z]+):/i.exec(line) ?? [];
     const reason =
-      'it has the value of a former variable in the clear, since this key takes no reference. Before you commit the file, move that entry into a patch, as `${NAME}`';
+      'it has the value of a previous variable in the clear, since this key takes no reference. Before you commit the file, move that entry into a patch, as `${NAME}`';
     return [{ kind: 'check', place: `line ${index + 1} of the cluster file`, what: key, reason }];
   });
 }

@@ -166,7 +166,7 @@ function parseStateJson(text: string, name: string): PlainMap {
   const value = parseJsonFile(text, name, 'Create the file with `terraform show -json > state.json`.');
   if (isRecord(value) && isRecord(value['values'])) return value;
   throw new IchorError('invalid-input', `${name} is not what \`terraform show -json\` prints: it has no \`values\``, {
-    hint: 'A terraform.tfstate has a different format: run `terraform show -json > state.json` in its folder.',
+    hint: 'A terraform.tfstate has a different format: run `terraform show -json > state.json` in its directory.',
   });
 }
 

@@ -85,8 +85,8 @@ function checkAddress(
     found.push({
       ...at(
         'address-outside-subnet',
-        `${text} of \`${node.name}\` is outside of \`network.subnet\` ${cluster.network.subnet}${isCutOff ? ': its gateway would not be reachable' : ''}`,
-        'Correct the address or the subnet; a machine on another network needs its own `gateway`.',
+        `${text} of \`${node.name}\` is outside of \`network.subnet\` ${cluster.network.subnet}${isCutOff ? ', so its gateway would not be reachable' : ''}`,
+        'Correct the address or the subnet. A machine on another network needs its own `gateway`.',
       ),
       severity: isCutOff ? 'error' : 'warning',
     });
@@ -110,7 +110,7 @@ function checkAddress(
     found.push({
       ...at(
         'address-is-vip',
-        `${text} of \`${node.name}\` is the VIP: a node must keep an address of its own when the VIP moves`,
+        `${text} of \`${node.name}\` is the VIP, but a node needs its own address because the VIP moves`,
         `Give \`${node.name}\` an address of its own.`,
       ),
       severity: isOnlyControlPlane(cluster, node) ? 'warning' : 'error',
@@ -147,7 +147,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
   const problem = {
     severity: isCutOff ? 'error' : 'warning',
     rule: 'gateway-outside-subnet',
-    message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}${isCutOff ? ': no node could reach it' : ''}`,
+    message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}${isCutOff ? ', so no node could reach it' : ''}`,
     hint: 'Correct the gateway or the subnet, or add a route to the gateway itself under `links`.',
   } as const;
 
@@ -181,7 +181,7 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
 
     if (subnet === undefined || networks.some((network) => isInside(vip, network))) return [];
 
-    const message = `${subject} is outside of \`network.subnet\` ${subnet}: a layer-2 VIP answers by ARP, so only machines with a wider subnet find it`;
+    const message = `${subject} is outside of \`network.subnet\` ${subnet}. A layer-2 VIP uses ARP, so only machines with a wider subnet can reach it`;
     return findingIn(cluster, { ...byRule('vip-outside-subnet'), message }, origin);
   });
 }

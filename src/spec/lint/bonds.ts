@@ -35,7 +35,7 @@ function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLi
   return [
     {
       ...byRule('bond-unmonitored'),
-      message: `the bond ${name} of \`${node.name}\` has no \`miimon\`: it keeps sending on a port that has lost its link`,
+      message: `the bond ${name} of \`${node.name}\` has no \`miimon\`, so it keeps sending on a port that has lost its link`,
       hint: `Add ${lines} ${inDocument === undefined ? 'under its `bond`' : 'to its BondConfig'}.`,
       node: node.name,
       where,

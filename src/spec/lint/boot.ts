@@ -59,7 +59,7 @@ function checkRebootIntoMedia({ name, boot, image, talos }: NodeSpec): readonly 
     {
       key: 'primary',
       ...byRule('boot-through-media'),
-      message: `\`${name}\` boots by ${primary}, and \`image.kernelArgs\` removes ${HALT_ARGUMENT}: while the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
+      message: `\`${name}\` boots by ${primary}, and \`image.kernelArgs\` removes ${HALT_ARGUMENT}. While the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
       hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the boot order, remove the ${what} once Talos is installed, or delete \`-${HALT_ARGUMENT}\` from the file.`,
     },
   ];
@@ -93,7 +93,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
       key: 'persistent',
       ...byRule('boot-persistent-medium'),
       message: `\`${name}\` is set to boot from the network at every start (\`persistent\`), but ${primary === undefined ? '`boot.primary` is not set' : `its primary boot method is ${primary}`}`,
-      hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or leave `persistent` out: an installed machine then boots its disk.',
+      hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or omit `persistent` so that an installed machine boots from its disk.',
     },
   ];
 }
@@ -119,7 +119,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
       key: 'media',
       ...byRule('boot-media-older'),
       message: `\`${name}\` boots Talos ${media.talos}, which can install ${talos} only if it supports the node’s Kubernetes and settings`,
-      hint: `Recreate the boot media with Talos ${needed} or later; patch releases do not matter.`,
+      hint: `Recreate the boot media with Talos ${needed} or later. Patch releases do not matter.`,
     },
   ];
 }

@@ -68,7 +68,7 @@ function sourceMistake(item: BootstrapChart, cluster: Cluster): Mistake | undefi
   if (manifests !== undefined && (chart ?? values) !== undefined)
     return [`${name} has \`manifests\`, and also the settings of a chart`, 'Keep one of the two.'];
   if (chart !== undefined && !chart.includes('/') && repository === undefined)
-    return [`the chart ${chart} has no \`repository\``, `Add it, or write \`./${chart}\` for a folder.`];
+    return [`the chart ${chart} has no \`repository\``, `Add it, or write \`./${chart}\` for a directory.`];
   if (!isInGit(item)) return undefined;
   if (version !== undefined)
     return [`${name} has a \`version\` but no \`chart\``, 'Add the chart, or remove the version to use that in Git.'];
@@ -78,7 +78,7 @@ function sourceMistake(item: BootstrapChart, cluster: Cluster): Mistake | undefi
   if ((repo ?? checkout) !== undefined) return undefined;
 
   return [
-    `${name} has no \`chart\`, and \`gitops\` names no repository to look it up in`,
+    `${name} has no \`chart\`, and \`gitops\` specifies no repository to look it up in`,
     'Set `repo` or `checkout` under `gitops`, or write the item as `{name: …, chart: …, version: …, values: …}`.',
   ];
 }
@@ -116,8 +116,8 @@ function toolMistake({ name, provides = 'flux' }: BootstrapChart, { gitops = {} 
   const other = Object.keys(gitops).find((tool) => tool !== provides);
   if (other !== undefined)
     return [
-      `the release ${name} provides ${provides}, but \`gitops\` names ${other}`,
-      'Name the same tool in both, or give the release `provides: nothing`.',
+      `the release ${name} provides ${provides}, but \`gitops\` specifies ${other}`,
+      'Specify the same tool in both, or give the release `provides: nothing`.',
     ];
 
   const key = INSTALL_KEYS.find((one) => valueAt(gitops, provides, one) !== undefined);

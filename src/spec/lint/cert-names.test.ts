@@ -4,7 +4,7 @@ import { lintWith } from '../../../test/support/linted.ts';
 test.each([
   ['https://k8s.example.com:6443', 'warning', 'Write `k8s.example.com`.'],
   ['10.0.4.9:6443', 'warning', 'Write `10.0.4.9`.'],
-  ['10.0.4.0/24', 'warning', 'Write the addresses one by one: a certificate cannot name a network.'],
+  ['10.0.4.0/24', 'warning', 'Write the addresses one by one. A certificate cannot cover a network.'],
   ['küche.lan', 'error', 'Write `xn--kche-0ra.lan`.'],
 ])('%s is reported as an invalid SAN, in the cluster file and in a patch', async (name, severity, hint) => {
   const found = { severity, rule: 'cert-name', hint };

@@ -59,14 +59,14 @@ function problemOf(name: string): Problem | undefined {
     return {
       severity: 'error',
       rule: 'cert-name',
-      message: `the certificate name ${JSON.stringify(name)} has characters that certificates do not allow: Talos cannot issue the certificate, and its APIs do not start`,
+      message: `the certificate name ${JSON.stringify(name)} has characters that certificates do not allow. Talos could not issue the certificate, so its APIs would not start`,
       hint: hint ?? 'Write the name in Punycode (xn--…).',
     };
 
   return {
     severity: 'warning',
     rule: 'cert-name',
-    message: `the certificate name ${JSON.stringify(name)} is not a host name or address: no client can use it`,
+    message: `the certificate name ${JSON.stringify(name)} is not a host name or address, so no client can use it`,
     hint,
   };
 }
@@ -74,7 +74,7 @@ function problemOf(name: string): Problem | undefined {
 /** Suggests the bare host if the name is a URL or `host:port`. */
 function hintFor(name: string): string | undefined {
   if (name.includes('/') && isInside(name.split('/')[0] ?? '', name))
-    return 'Write the addresses one by one: a certificate cannot name a network.';
+    return 'Write the addresses one by one. A certificate cannot cover a network.';
   const url = name.includes('://') ? name : `https://${name}`;
   if (!URL.canParse(url)) return undefined;
   const { hostname } = new URL(url);

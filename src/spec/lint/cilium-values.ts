@@ -206,7 +206,7 @@ function talosCompatibilityProblems({ values }: ValuesContext): OptionalProblems
       .map(fatal),
     ...Object.entries(paths)
       .filter(([name, path]) => String(valueAtDottedPath(values, name) ?? path).replace(/\/$/, '') !== path)
-      .map(([name, path]) => badValueProblem(name, `is not ${path}, where Talos' containerd looks`)),
+      .map(([name, path]) => badValueProblem(name, `is not ${path}, where Talos's containerd looks`)),
   ];
 }
 
@@ -224,7 +224,7 @@ function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): Op
     : isOn(values, 'bpf.masquerade');
   if (kubernetes.kubeProxy || !masquerades || !forwards || !kubernetes.coreDns) return [];
 
-  const harm = "which is known to cut CoreDNS off from Talos' host DNS";
+  const harm = "which is known to cut CoreDNS off from Talos's host DNS";
   if (needing !== undefined)
     return [badValueProblem(needing, `needs eBPF host routing, ${harm}`, `Set ${STOP_FORWARDING}.`)];
 

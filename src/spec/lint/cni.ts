@@ -18,7 +18,7 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
 
   // Calico's eBPF data plane replaces kube-proxy.
   if (wants?.product === 'calico' && !kubeProxy && textAt(wants.values, 'calicoNetwork', 'linuxDataplane') !== 'BPF') {
-    const message = '`cni: calico` with `kubeProxy: false`: nothing would serve Kubernetes services';
+    const message = 'with `cni: calico` and `kubeProxy: false`, nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or use `cni: cilium`, which can replace it.';
 
     return [
@@ -35,7 +35,7 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   const message = kubeProxy
     ? 'Cilium would replace kube-proxy, but `network.kubeProxy` is true, so both would run'
     : 'neither Cilium nor kube-proxy would serve Kubernetes services';
-  const hint = 'Leave `kubeProxyReplacement` out: Ichor sets it to fit `network.kubeProxy`.';
+  const hint = 'Remove `kubeProxyReplacement`. Ichor sets it to match `network.kubeProxy`.';
   const place = ['network', 'cni', 'cilium', 'values', 'kubeProxyReplacement'];
 
   return [

@@ -122,7 +122,7 @@ function checkLists(cluster: ConfiguredCluster, node: NodeSpec, config: Effectiv
     const problem = {
       ...byRule('list-entry-twice'),
       message: `${title} lists ${repeated} twice after the patches are merged, so ${component} of \`${node.name}\` does not start`,
-      hint: `Remove ${repeated} from the patch: it appends to Talos' default list and to earlier patches.`,
+      hint: `Remove ${repeated} from the patch. The patch appends to the Talos defaults and to earlier patches.`,
       node: node.name,
     };
 

@@ -23,7 +23,7 @@ export const diskKeyRules: readonly ConfigRule[] = [
       }),
   },
   {
-    name: 'a firmware update locks no volume for good',
+    name: 'a firmware update locks no volume permanently',
     check: (cluster) => cluster.nodes.flatMap((node) => checkOnlyKey(cluster, node)),
   },
 ];
@@ -52,7 +52,7 @@ function checkOnlyKey(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
   return [
     keyFinding(cluster, node, first, {
       ...byRule('tpm-only-key'),
-      message: `the TPM holds the only key of ${volumes.map(({ name }) => name).join(', ')} on \`${node.name}\`: a firmware update that changes the Secure Boot state (PCR 7) locks the data`,
+      message: `the TPM holds the only key of ${volumes.map(({ name }) => name).join(', ')} on \`${node.name}\`. A firmware update that changess the Secure Boot state (PCR 7) locks the data`,
       hint: `Add a second key in another slot, such as \`kms\`.${hasOption ? ' Or, before the volume is created, write `tpm: {options: {pcrs: []}}`: the key then opens with Secure Boot off, too.' : ''}`,
     }),
   ];
@@ -76,14 +76,14 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (keys.includes('tpm') && proxmox?.api !== undefined && proxmox.tpm !== true)
     problems.push({
       severity: 'warning',
-      message: `${subject} has a \`tpm\` key, but the virtual machine is created without a TPM: Talos cannot create the volume`,
+      message: `${subject} has a \`tpm\` key, but the virtual machine is created without a TPM, so Talos cannot create the volume`,
       hint: 'Write `proxmox: {tpm: true}`, or use a `nodeID` or `kms` key.',
     });
 
   if (keys.includes('tpm') && !canSealKeys(node))
     problems.push({
       severity: severityOf('tpm'),
-      message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image: Talos cannot seal the key without its signed PCR policy`,
+      message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image. Talos needs that image's signed PCR policy to seal the key`,
       hint: 'Write `image: {secureboot: true}`, or use a `nodeID` or `kms` key.',
     });
 
@@ -98,7 +98,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (name === 'STATE' && keys.every((key) => key === 'kms') && hasNoLease)
     problems.push({
       severity: 'warning',
-      message: `${subject} can be unlocked only by its KMS, and the node's static network config is stored on that volume: at boot the KMS must be reachable before that network is configured`,
+      message: `${subject} can be unlocked only by its KMS, and the node's static network config is stored on that volume. At boot, the KMS must be reachable before that network is configured`,
       hint: 'Keep a DHCP server on that network, or set the address with the kernel argument `ip=`.',
     });
 

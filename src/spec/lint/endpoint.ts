@@ -69,11 +69,11 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
     ...(hasPort
       ? {
           rule: 'endpoint-port' as const,
-          message: `\`endpoint\` has the port ${port}, but the API servers listen on ${listening}: no node could reach them`,
+          message: `\`endpoint\` has the port ${port}, but the API servers listen on ${listening}, so no node could reach them`,
         }
       : {
           rule: 'endpoint-without-port' as const,
-          message: `\`endpoint\` ${url} has no port: clients would use 443, but the Kubernetes API listens on ${listening}`,
+          message: `\`endpoint\` ${url} has no port. Clients would use 443, but the Kubernetes API listens on ${listening}`,
         }),
     hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}.`,
   } as const;
@@ -149,8 +149,8 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
 
     const problem = {
       ...byRule('vip-without-layer-2'),
-      message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
-      hint: 'Put the VIP on a link of the LAN. For clients in a tailnet, have every control plane advertise a route to the same address: docs/reference/behaviour/endpoint.md shows how.',
+      message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2, so no client could reach it`,
+      hint: 'Put the VIP on a link of the LAN. For clients in a tailnet, have every control plane advertise a route to the same address. docs/reference/behaviour/endpoint.md shows how.',
       node: node.name,
     } as const;
     const config = [['link'], ['machine', 'network', 'interfaces']];
@@ -199,7 +199,7 @@ function checkTailnet(cluster: ConfiguredCluster): readonly Finding[] {
 
     const problem = {
       ...byRule('endpoint-on-tailnet'),
-      message: `\`endpoint\` host ${host} exists only in a tailnet: while the tailnet or its DNS is down, or a key has expired, no node finds the API server`,
+      message: `\`endpoint\` host ${host} exists only in a tailnet. If the tailnet or its DNS is down, or a key expires, no node can reach the API server`,
       hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for remote clients.',
     };
     const origin = {

@@ -187,7 +187,7 @@ function checkInstallOptions(cluster: LintedCluster): readonly Finding[] {
       featureFinding(cluster, feature, {
         ...byRule('feature-install'),
         message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, but ${hasChart ? 'no versioned add-on' : 'no chart'} is installed`,
-        hint: hasChart ? 'Remove `version`.' : 'Remove the unused keys, or name a chart: `chart: …`.',
+        hint: hasChart ? 'Remove `version`.' : 'Remove the unused keys, or specify a chart: `chart: …`.',
         option: 'install',
       }),
     ];
@@ -216,7 +216,7 @@ function checkContainerd(cluster: ConfiguredCluster): readonly Finding[] {
         return [
           {
             ...byRule('cri-reserved'),
-            message: `a patch of \`${node.name}\` writes ${CONTAINERD_PART}, which feature \`${writers.join('`, `')}\` writes as well: with two entries for it the node does not come up`,
+            message: `a patch of \`${node.name}\` writes ${CONTAINERD_PART}, which feature \`${writers.join('`, `')}\` writes as well. With both entries, the node does not boot`,
             hint: 'Remove either the patch or the feature.',
             node: node.name,
             where,
@@ -238,7 +238,7 @@ function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] 
       if (cluster.configOf(node)?.mentions(OLD_CRI_PLUGIN) !== true) continue;
 
       const message =
-        'a patch sets tables of `io.containerd.grpc.v1.cri`, the CRI plugin of containerd 1: containerd 2 ignores them without a message';
+        'a patch sets tables of `io.containerd.grpc.v1.cri`, the CRI plugin of containerd 1. containerd 2 silently ignores them';
       const hint =
         'Write `io.containerd.cri.v1.runtime` (containerd, runtimes) and `io.containerd.cri.v1.images` (images, snapshotter).';
       found.set(JSON.stringify(place), {

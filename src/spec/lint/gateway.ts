@@ -66,7 +66,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
       cluster,
       {
         ...byRule('no-default-route'),
-        message: `${subject} a static address and no gateway: without a default route a node reaches its own network only, so it cannot pull its installer and images from outside`,
+        message: `${subject} a static address and no gateway. Without a default route, a node cannot pull its installer or images from outside its network`,
         hint: 'Write `network: {gateway: …}`, or `gateway` on the node. If all images come from your own network, you can ignore this.',
         node: first.name,
       },

@@ -58,7 +58,7 @@ function fluxDomainProblem(cluster: ConfiguredCluster, { title, isPublished, syn
   if (title !== 'Flux' || !isPublished || domain === 'cluster.local') return undefined;
 
   return {
-    message: `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
+    message: `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}, so no controller can fetch a source`,
     hint: `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
     certain: syncs && kubernetes?.coreDns === true ? 'in-new-cluster' : undefined,
   };
@@ -69,7 +69,7 @@ function fluxRevisionProblem(revision: string | undefined, { syncs }: Tool): Pro
 
   return {
     message: `Flux treats \`revision\` as a branch name, but ${revision} is not a branch`,
-    hint: 'Name a branch, such as main.',
+    hint: 'Specify a branch, such as main.',
     certain: syncs ? 'always' : undefined,
   };
 }
@@ -106,7 +106,7 @@ function schedulingProblem(cluster: ConfiguredCluster, tool: Tool, values: Field
   const schedulableCount = cluster.nodes.filter((node) => isSchedulable(cluster, node)).length;
   if (schedulableCount === 0)
     return {
-      message: `every node has a taint, and the pods of ${tool.title} tolerate none: they stay Pending`,
+      message: `every node has a taint, and the pods of ${tool.title} tolerate none, so they stay Pending`,
       hint: 'Add a worker without taints, or write `scheduling: true`.',
       certain: 'in-new-cluster',
     };
@@ -115,7 +115,7 @@ function schedulingProblem(cluster: ConfiguredCluster, tool: Tool, values: Field
   const replicas = Number(redis['replicas'] ?? 3);
   if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && schedulableCount < replicas)
     return {
-      message: `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${schedulableCount} of the nodes can run them: the others stay Pending`,
+      message: `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${schedulableCount} of the nodes can run them, so the others stay Pending`,
       hint: 'Leave `redis-ha` off, or add nodes.',
     };
 

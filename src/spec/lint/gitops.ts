@@ -41,7 +41,7 @@ function checkFluxCniTakeover(cluster: Cluster): readonly Finding[] {
   const message =
     'a HelmRelease of this CNI in Git would install over the existing manifests. If that install fails and `install.remediation.retries` is set, Flux removes the CNI';
   const hint =
-    'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
+    'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or specify the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
 
   return [findingAt(cluster, { ...byRule('flux-removes-cni'), addon: 'gitops', message, hint }, ['network', 'cni'])];
 }
@@ -192,7 +192,7 @@ function checkUsername(cluster: Cluster): readonly Finding[] {
     argocd === undefined ? 'flux' : 'argocd',
     ...(isInUrl ? ['repo'] : ['credentials', 'username']),
   ];
-  const message = `a token is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
+  const message = `a token is in \`${path.join('.')}\` as plain text, so anyone with access to the repository can read it`;
   const hint = 'Write it as a reference in `credentials.password`. If this file was ever committed, replace the token.';
 
   return [findingAt(cluster, { severity: 'warning', rule: 'secret-as-text', message, hint }, path)];

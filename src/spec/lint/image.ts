@@ -145,13 +145,13 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
     ? ({
         severity: 'warning',
         rule: 'guest-agent',
-        message: `\`${node.name}\` has the guest agent device, but its image has no qemu-guest-agent: Proxmox waits for an answer, and does not know the VM's address`,
-        hint: 'Add `hardware: [qemu]`, or take `agent: true` out.',
+        message: `\`${node.name}\` has the guest agent device, but its image has no qemu-guest-agent. Proxmox waits for the agent, and cannot learn the VM's address`,
+        hint: 'Add `hardware: [qemu]`, or remove `agent: true`.',
       } as const)
     : ({
         severity: 'error',
         rule: 'guest-agent',
-        message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it: its service waits forever, and the boot does not finish`,
+        message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it. The agent waits forever, so the boot does not finish`,
         hint: 'Write `proxmox: {agent: true}`, or remove the extension.',
       } as const);
 

@@ -43,7 +43,7 @@ export const installRules: readonly LintRule[] = [
 
 function checkExpression(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (!isUnknownExpression(node)) return [];
-  const message = `\`${node.name}\` chooses its install disk by an expression, which needs Talos 1.14 or later; the node runs ${node.talos}`;
+  const message = `\`${node.name}\` chooses its install disk by an expression, which needs Talos 1.14 or later, but the node runs ${node.talos}`;
   const hint = 'Use serial, wwid, model, type, size or busPath.';
   const problem = { ...byRule('install-disk-expression'), message, hint, node: node.name } as const;
   return [findingAt(cluster, problem, ...specPaths(node))];
@@ -141,7 +141,7 @@ function anyDiskProblem(node: NodeSpec, target: InstallTarget): Problem | undefi
   if (!matchesAnyDisk(target)) return undefined;
   return {
     ...byRule('install-disk-any'),
-    message: `the install disk selector of \`${node.name}\` matches any disk: Ichor installs with it only on a machine that has a single disk`,
+    message: `the install disk selector of \`${node.name}\` matches any disk, so Ichor installs only if the machine has a single disk`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -162,7 +162,7 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
   if (link !== undefined) {
     return {
       ...byRule('install-disk-by-label'),
-      message: `\`${node.name}\` selects its install disk by its contents (${link}): installing wipes them, so the next install finds no disk`,
+      message: `\`${node.name}\` selects its install disk by its contents (${link}). Installing wipes them, so the next install finds no disk`,
       hint: 'Choose the disk by serial, WWID or another hardware property.',
     };
   }
@@ -199,9 +199,9 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
 
   return {
     ...byRule('install-disk-by-name'),
-    message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without that device stays in maintenance without an error message`,
+    message: `\`${node.name}\` installs to ${device}, but device names can change between boots. If that device is missing, the machine stays in maintenance mode without an error`,
     hint: hasStableSelector(node)
-      ? 'Remove the disk from the patch, so that `install.disk` counts.'
+      ? 'Remove the disk from the patch, so that `install.disk` takes effect.'
       : 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -238,8 +238,8 @@ function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, docume
   if (isForGrub && documents.some(({ kind }) => kind === 'UnattendedInstallConfig')) return [];
 
   const message = isForGrub
-    ? 'kernel arguments in `machine.install.extraKernelArgs` apply only with GRUB: a machine installed with UEFI boots with the command line of the image'
-    : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;
+    ? 'kernel arguments in `machine.install.extraKernelArgs` apply only with GRUB. A machine installed with UEFI boots with the command line of the image'
+    : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}, which boots with the command line of the image`;
 
   return [
     {

@@ -41,7 +41,7 @@ function tagProblem(cluster: ConfiguredCluster, node: NodeSpec, image: string): 
 
   return {
     ...byRule('installer-tag-differs'),
-    message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but ${keyOfNode(cluster, node, 'talos')} is ${node.talos}: an upgrade would install ${tag}`,
+    message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but ${keyOfNode(cluster, node, 'talos')} is ${node.talos}, so an upgrade would install ${tag}`,
     hint: `Keep tag and version equal, or ${installerAlternative(image)}.`,
   };
 }
@@ -67,7 +67,7 @@ function platformProblem(node: NodeSpec, image: string): Problem | undefined {
   return {
     severity: node.hasUnmanagedLinks === true && node.platform !== 'metal' ? 'error' : 'warning',
     rule: 'platform-mismatch',
-    message: `\`${node.name}\` is on platform ${node.platform}, but its installer is for ${platform}: after the install it runs as ${platform}, and gets no address or name from ${node.platform}`,
+    message: `\`${node.name}\` is on platform ${node.platform}, but its installer is for ${platform}. After the install, it runs as ${platform}, and gets no address or name from ${node.platform}`,
     hint: `If the machine is on ${platform}, write \`platform: ${platform}\`. If not, use a ${node.platform}-installer.`,
   };
 }

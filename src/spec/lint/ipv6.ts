@@ -82,7 +82,7 @@ function ipv6OnlyProblems({ node, config, addresses, mayGetIpv4 }: Addressing): 
       ...byRule('ipv6-only-servers'),
       key: ['network', 'nameservers'],
       config: [['machine', 'network', 'nameservers'], ['nameservers']],
-      message: `${subject}, and cannot reach ${nameservers.length === 0 ? "Talos' default name servers 1.1.1.1 and 8.8.8.8" : `its name servers ${nameservers.join(', ')}`}`,
+      message: `${subject}, and cannot reach ${nameservers.length === 0 ? "Talos's default name servers 1.1.1.1 and 8.8.8.8" : `its name servers ${nameservers.join(', ')}`}`,
       hint: 'Write an IPv6 address into `network.nameservers`. Talos ignores the servers in router advertisements.',
     },
     host.asksTimeServers &&

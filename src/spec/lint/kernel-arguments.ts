@@ -65,7 +65,7 @@ function checkUnencryptedConfigUrl(cluster: ConfiguredCluster, node: NodeSpec): 
   return kernelArgumentsOf(cluster, node).flatMap((argument) => {
     const url = /^talos\.config=(http:\/\/[^\s?]+)/i.exec(argument)?.[1]?.replace(/\/\/[^/@]*@/, '//');
     if (url === undefined) return [];
-    const message = `\`${node.name}\` fetches its machine config from ${url}: the keys of the cluster cross the network unencrypted, and anybody can ask for them`;
+    const message = `\`${node.name}\` fetches its machine config from ${url}. The cluster's keys cross the network unencrypted, and anybody can request them`;
     const hint = '`ichor serve config` sends the config over TLS, once, and only to that machine.';
     const problem = { ...byRule('config-over-http'), message, hint, node: node.name } as const;
     return [findingIn(cluster, problem, kernelArgumentOrigin(node, argument))];

@@ -59,6 +59,6 @@ test('with kube-vip, a Talos VIP in a patch is an error at its position', async 
   const patch = 'patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.100, link: primary }]\n';
   const { findings } = await load(withFeature('true') + patch);
   const both = findings.filter(({ rule }) => rule === 'vip-both');
-  expect(both[0]?.message).toContain('two nodes would answer at one address');
+  expect(both[0]?.message).toContain('two nodes would have the same address');
   expect(places(both)[0]).toMatch(/^error vip-both 16:/);
 });

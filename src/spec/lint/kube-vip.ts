@@ -62,8 +62,8 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
     ...(typeof link === 'string' && isTunnel(link)
       ? [
           problem(
-            `kube-vip cannot announce ${vip} on ${link}, a tunnel without layer 2: no client would ever find it`,
-            'Leave `link` out: the VIP stays on the LAN. Clients in a tailnet reach it through a subnet router, or through a route that every control plane advertises: docs/reference/behaviour/endpoint.md shows how.',
+            `kube-vip cannot announce ${vip} on ${link}, a tunnel without layer 2, so no client could reach it`,
+            'Remove `link`, so that the VIP stays on the LAN. Clients in a tailnet reach it through a subnet router, or through a route that every control plane advertises. docs/reference/behaviour/endpoint.md shows how.',
             'link',
           ),
         ]
@@ -81,7 +81,7 @@ function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
 
     const problem = {
       ...byRule('vip-both'),
-      message: `the config of \`${node.name}\` has ${vip} as a Talos VIP, and kube-vip announces it too: two nodes would answer at one address`,
+      message: `the config of \`${node.name}\` has ${vip} as a Talos VIP, and kube-vip announces it too, so two nodes would have the same address`,
       hint: 'Remove the `vip` of that link or the Layer2VIPConfig, or remove the feature `kube-vip`.',
       node: node.name,
     } as const;

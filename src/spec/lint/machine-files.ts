@@ -99,7 +99,7 @@ function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undef
 
   return {
     ...byRule('file-outside-var'),
-    message: `the file ${path} of \`${node.name}\` cannot be created: Talos creates new files only under /var, so every boot fails`,
+    message: `the file ${path} of \`${node.name}\` cannot be created, because Talos creates new files only under /var. Every boot would fail`,
     hint: 'Put the file under /var, or use `op: overwrite` to replace an existing Talos file.',
   };
 }
@@ -108,7 +108,7 @@ function containerdProblem(node: NodeSpec, path: string): Problem | undefined {
   if (!WHOLE_CONTAINERD.includes(path)) return undefined;
   return {
     ...byRule('cri-config-replaced'),
-    message: `a patch of \`${node.name}\` replaces containerd's whole configuration, ${path}: Talos upgrades will not update that file, and containerd may then not start`,
+    message: `a patch of \`${node.name}\` replaces containerd's whole configuration, ${path}. Talos upgrades will not update that file, and containerd may then not start`,
     hint: `Write only the differences, into ${CONTAINERD_PART}.`,
   };
 }

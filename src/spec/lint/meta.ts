@@ -77,7 +77,7 @@ function networkProblems({ platform, image, address }: NodeSpec, text: string): 
   if (address.kind !== 'dhcp' && addresses.length > 0 && !addresses.includes(address.ip))
     found.push({
       ...byRule('meta-other-address'),
-      message: `META key 10 has the address ${addresses.join(', ')}, but the cluster file sets ${address.ip}: the node will have both`,
+      message: `META key 10 has the address ${addresses.join(', ')}, but the cluster file sets ${address.ip}, so the node will have both`,
       hint: 'Write the same address, or use `image: { staticAddress: true }`.',
     });
 

@@ -70,7 +70,7 @@ function checkStaticBesideDhcp(
 
     return findingAtLink(cluster, node, link, {
       ...byRule('static-beside-dhcp'),
-      message: `${describeLink(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
+      message: `${describeLink(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease. If they differ, the node's address can change between the two`,
       hint: 'Set `dhcp: false` on that link, or leave the static address out.',
     });
   });
@@ -85,7 +85,7 @@ function checkStaticBesideDhcp(
       {
         ...byRule('static-beside-dhcp'),
         message,
-        hint: 'Give the address as `address:`; that switches DHCP off on its link.',
+        hint: 'Give the address as `address:`, which switches DHCP off on its link.',
         node: node.name,
       },
       kernelArgumentOrigin(node, bootIp),
@@ -186,7 +186,7 @@ function bareLinkProblem(
     return { severity: 'notice', rule, message, hint };
   }
 
-  const hint = 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.';
+  const hint = 'Add `dhcp: true` or an address to that entry. A VIP belongs in `network.vip`.';
   return { severity: hasOtherAddress || proviso !== undefined ? 'warning' : 'error', rule, message, hint };
 }
 
@@ -237,7 +237,7 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
 
     const { name } = link.selector;
     if (/^eth\d+$/.test(name) && linkNamingOf(node) === 'predictable') {
-      const message = `link ${name} of \`${node.name}\` will most likely not exist: Talos names links by their place in the hardware (eno1, enp3s0)`;
+      const message = `link ${name} of \`${node.name}\` will most likely not exist, because Talos uses predictable interface names (eno1, enp3s0)`;
       return [
         findingAtLink(cluster, node, link, {
           ...byRule('link-name-unlikely'),
@@ -250,7 +250,7 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     // A name such as enx002324000001 comes from the MAC address, and does not change.
     if (!/^(eth|en(?!x)|wl|ww)/.test(name)) return [];
 
-    const message = `link ${name} of \`${node.name}\` is chosen by its name: adding a card or disk can rename it, and the node comes up without an address`;
+    const message = `link ${name} of \`${node.name}\` is chosen by its name. Adding a card or disk can rename it, which leaves the node without an address`;
     return [
       findingAtLink(cluster, node, link, {
         ...byRule('link-pinned-by-name'),
@@ -356,8 +356,8 @@ function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: 
 
   const isAlone = nameservers.every((server) => server === MAGIC_DNS);
   const message = isAlone
-    ? `\`${node.name}\` queries only ${MAGIC_DNS} (MagicDNS): until the tailnet is up it resolves nothing, not even its installer's registry`
-    : `\`${node.name}\` queries ${MAGIC_DNS} (MagicDNS) first: until the tailnet is up, every lookup waits before it falls back to the next resolver`;
+    ? `\`${node.name}\` queries only ${MAGIC_DNS} (MagicDNS). Until the tailnet is up, it resolves nothing, not even its installer's registry`
+    : `\`${node.name}\` queries ${MAGIC_DNS} (MagicDNS) first. Until the tailnet is up, every lookup waits before it falls back to the next resolver`;
 
   return [
     findingIn(
@@ -384,7 +384,7 @@ function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: 
 function checkKubeSpan(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   if (!config.kubeSpan || config.discovery) return [];
 
-  const message = "`kubeSpan` needs `discovery`: nodes find each other's keys and endpoints there";
+  const message = "`kubeSpan` needs `discovery`, because nodes find each other's keys and endpoints there";
   return [
     findingIn(
       cluster,
@@ -407,7 +407,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   const kubernetes = plane === undefined ? undefined : cluster.configOf(plane)?.kubernetes;
   if (plane === undefined || kubernetes === undefined || kubernetes.kubeProxy) return [];
   if (kubernetes.cni.kind === 'flannel') {
-    const message = '`kubeProxy: false` with flannel: nothing would serve Kubernetes services';
+    const message = 'with flannel and `kubeProxy: false`, nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or use a CNI that replaces it (`cni: cilium`).';
 
     return [

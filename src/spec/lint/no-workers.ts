@@ -22,7 +22,8 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
       // Usually a notice, since workers may be added later. With GitOps it is a warning, because the tool's pods need a node right away.
       severity: cluster.gitops === undefined ? 'notice' : 'warning',
       rule: 'no-node-for-workloads',
-      message: 'the cluster has no worker, and its control planes are tainted: pods without a toleration stay Pending',
+      message:
+        'the cluster has no worker, and its control planes are tainted, so pods without a toleration stay Pending',
       hint: cluster.scheduleOnControlPlanes
         ? 'Remove the setting from the patch, or add a worker.'
         : 'Write `scheduling: true`, or add a worker.',
@@ -42,7 +43,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const problem = {
     ...byRule('no-node-for-load-balancers'),
     message:
-      'the cluster has no worker, and Talos excludes control planes from load balancers: MetalLB would announce no Service',
+      'the cluster has no worker, and Talos excludes control planes from load balancers, so MetalLB would announce no Service',
     hint: `Write \`labels: { ${NO_LOAD_BALANCER_LABEL}: null }\`.`,
   } as const;
 

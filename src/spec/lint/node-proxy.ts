@@ -42,7 +42,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     const problem = {
       ...byRule('nodes-not-in-no-proxy'),
       node: node.name,
-      message: `\`${node.name}\` has a proxy, and \`no_proxy\` does not cover ${proxied[0]}: calls between the nodes go to the proxy, and a worker cannot join if it refuses them`,
+      message: `\`${node.name}\` has a proxy, and \`no_proxy\` does not cover ${proxied[0]}. Calls between the nodes go to the proxy, and a worker cannot join if it refuses them`,
       hint: `Add ${subnet} to \`no_proxy\`, and the pod and Service ranges too: ${[...pods, ...services].join(',')}.`,
     };
 

@@ -104,14 +104,14 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
 test('the finding says which of the two wins', async () => {
   const patch = 'patches: [{ machine: { install: { disk: /dev/vdb } } }]';
 
-  expect((await conflicts('talos: v1.13.9', patch))[0]?.hint).toMatch(/^The key wins/);
-  expect((await conflicts('talos: v1.14.1', patch))[0]?.hint).toMatch(/^The patch wins/);
+  expect((await conflicts('talos: v1.13.9', patch))[0]?.hint).toMatch(/^The key takes precedence/);
+  expect((await conflicts('talos: v1.14.1', patch))[0]?.hint).toMatch(/^The patch takes precedence/);
 });
 
 test.each([
-  ['v1.13.9', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The patch wins/],
-  ['v1.14.1', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The key wins/],
-  ['v1.14.1', document('SysctlConfig', 'params: { vm.nr_hugepages: "512" }'), /^The patch wins/],
+  ['v1.13.9', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The patch takes precedence/],
+  ['v1.14.1', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The key takes precedence/],
+  ['v1.14.1', document('SysctlConfig', 'params: { vm.nr_hugepages: "512" }'), /^The patch takes precedence/],
 ])('on Talos %s, the finding on `hardware` and the patch %s names the winner', async (talos, patch, winner) => {
   const [finding] = await conflicts(`talos: ${talos}, hardware: [mayastor], patches: [${patch}]`);
 

@@ -117,7 +117,7 @@ function patchWins(patched: PatchedNode, key: PatchableKey, title: string): Conf
   if (field !== undefined && key.isRepeatedBy?.(field.value) === true) return undefined;
 
   const where = field?.where ?? patch?.origin.where;
-  const hint = 'The patch wins. Remove the setting from the patch, or make the key agree with it.';
+  const hint = 'The patch takes precedence. Remove the setting from the patch, or give the key the same value.';
   if (key.part !== undefined)
     return { message: `a patch overrides ${key.part}, which ${title} sets on \`${node.name}\``, hint, where };
 
@@ -132,7 +132,7 @@ function keyWins({ node, config, documents }: PatchedNode, key: PatchableKey, ti
 
   return {
     message: `\`${field.path.join('.')}\` of a patch has no effect on \`${node.name}\`: ${title} overrides it`,
-    hint: 'The key wins. Remove the setting from the patch, or change the key.',
+    hint: 'The key takes precedence. Remove the setting from the patch, or change the key.',
     where: field.where,
   };
 }
@@ -152,7 +152,7 @@ function keyComesFirst(
 
   return {
     message: `a patch appends ${added.join(', ')} to ${title} on \`${node.name}\`, so ${first.join(', ')} ${plural(first.length, 'is', 'are')} asked first`,
-    hint: 'Write all of them into the key, in the order in which they are to be asked, and remove them from the patch.',
+    hint: 'Write all of them into the key, in order of preference, and remove them from the patch.',
     where: lastField(documents, key)?.where,
   };
 }

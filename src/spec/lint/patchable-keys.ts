@@ -146,7 +146,7 @@ const CLUSTER_KEYS: readonly PatchableKey[] = [
   {
     ...top('name'),
     ...fromFields(legacy('cluster.clusterName'), ['KubeClusterConfig', 'clusterName']),
-    part: "Kubernetes' name of the cluster",
+    part: 'the cluster name in Kubernetes',
     // Only a patch can give Kubernetes a name that the key does not accept.
     isRepeatedBy: (value) => typeof value === 'string' && /[^a-z\d-]/.test(value),
   },

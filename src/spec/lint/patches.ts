@@ -45,7 +45,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
 
     const where = document.place(['sops']);
     const message =
-      'this patch file is encrypted by SOPS; Ichor does not decrypt patches, so Talos would get the ciphertext';
+      'this patch file is encrypted by SOPS. Ichor does not decrypt patches, so Talos would get the ciphertext';
     const hint =
       'Keep the patch readable with `${NAME}` for each secret, and declare the secret’s source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
 
@@ -80,7 +80,7 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
     }
 
     const where = document.place([]);
-    const message = `\`${node.name}\` has this patch twice (also at ${placeText(other.place([]))}): Talos appends lists, so every item in them is there twice`;
+    const message = `\`${node.name}\` has this patch twice (also at ${placeText(other.place([]))}). Talos appends lists, so each list item appears twice`;
     const hint =
       'Keep one copy of the patch, at the level that covers all machines that need it: cluster, class or node.';
 
@@ -139,7 +139,7 @@ function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Fin
     if (Object.keys(written).length === 0 || missing.length === 0) return [];
 
     const where = document.place(path);
-    const message = `\`evictionHard\` of \`${node.name}\` replaces all defaults of the kubelet: ${missing.join(', ')} would have no limit`;
+    const message = `\`evictionHard\` of \`${node.name}\` replaces all defaults of the kubelet, so ${missing.join(', ')} would have no limit`;
 
     return [
       {

@@ -16,8 +16,8 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       cluster,
       {
         ...byRule('placeholder-left'),
-        message: `${what} of \`${node.name}\` is still the template's placeholder: it matches no real machine`,
-        hint: '`ichor discover` lists MACs and disks of the machines that wait in maintenance mode.',
+        message: `${what} of \`${node.name}\` is still the template's placeholder, so it matches no real machine`,
+        hint: '`ichor discover` lists the MACs and disks of machines in maintenance mode.',
         node: node.name,
       },
       ['nodes', node.name, ...path],

@@ -85,7 +85,7 @@ function sharedDeviceProblems(
       severity: isPlug || kind === 'pikvm' ? 'error' : 'warning',
       rule: 'power-shared',
       path: [kind, 'address'],
-      message: `\`${owner}\` and \`${node}\` have the same ${isPlug ? 'outlet' : 'device'} at ${device.host}: powering one off would stop the other`,
+      message: `\`${owner}\` and \`${node}\` have the same ${isPlug ? 'outlet' : 'device'} at ${device.host}, so powering one off would stop the other`,
       hint: `Give each node its own \`address\`${isPlug ? ' or `outlet`' : kind === 'redfish' ? ' or `system`' : ''}.`,
     },
   ];

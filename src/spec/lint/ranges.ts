@@ -86,7 +86,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
     const others = cluster.configOf(node)?.links.flatMap(({ addresses }) => addresses.map(ipOf)) ?? [];
     if (others.some((other) => !taken.some(({ cidr }) => isInside(other, cidr)))) return [];
 
-    const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}: Talos never uses such an address as the node IP, so the kubelet never starts`;
+    const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}. Talos never uses such an address as the node IP, so the kubelet never starts`;
     const hint = 'Give the node another address, or change the range before you create the cluster.';
 
     return [
@@ -114,7 +114,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
       .slice(index + 1)
       .filter(({ cidr }) => isOverlap(range.cidr, cidr))
       .map(({ key, cidr }) => {
-        const message = `${name} and the ${RANGE_NAMES[key]} ${cidr} overlap: Kubernetes excludes service addresses from the pod range, so fewer nodes fit`;
+        const message = `${name} and the ${RANGE_NAMES[key]} ${cidr} overlap. Kubernetes excludes service addresses from the pod range, so fewer nodes fit`;
         return findingIn(cluster, { severity: 'warning', rule: 'ranges-overlap', message }, origin);
       });
     const nodeOverlaps = outside
@@ -122,10 +122,10 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
       .map(({ what, cidr, where, nodes }) => {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
-          ? `the ${what} ${cidr} lies in ${name}: Talos never uses such an address as a node IP, so no kubelet starts`
+          ? `the ${what} ${cidr} lies in ${name}. Talos never uses such an address as a node IP, so no kubelet starts`
           : isWithin(cidr, range.cidr)
-            ? `the ${what} ${cidr} and ${name} overlap: the cluster runs, but Kubernetes may hand out an address that a machine there has`
-            : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines on your network whose address is in both ranges, because the packets stay in the cluster`;
+            ? `the ${what} ${cidr} and ${name} overlap. The cluster works, but Kubernetes may assign an address that a machine already uses`
+            : `the ${what} ${cidr} and ${name} overlap. The nodes cannot reach machines on your network whose address is in both ranges, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
           severity: isWhole ? 'error' : 'warning',
@@ -307,8 +307,8 @@ function checkPodRangeCapacity(cluster: ConfiguredCluster): readonly Finding[] {
     if (room >= cluster.nodes.length && !isWide) return [];
 
     const message = isWide
-      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager allows at most ${MAX_NODE_MASK_BITS} bits between the two prefixes, and never starts`
-      : `the pod range ${cidr} has room for ${counted(room, 'node')} at a /${mask} per node, but the cluster has ${cluster.nodes.length}: the rest would get no pod subnet, and never be Ready with a CNI that needs one`;
+      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each. The controller manager allows at most ${MAX_NODE_MASK_BITS} bits between the two prefixes, and never starts`
+      : `the pod range ${cidr} has room for ${counted(room, 'node')} at a /${mask} per node, but the cluster has ${cluster.nodes.length}. The rest would get no pod subnet, and never be Ready with a CNI that needs one`;
     const hint = isWide
       ? `For example, write ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
       : 'Use a larger pod range, or give each node a smaller subnet with the controller manager’s `node-cidr-mask-size`.';

@@ -22,7 +22,7 @@ export const referenceRules: readonly LintRule[] = [
     name: 'container nodes have no hardware, disk or installer keys',
     check: (cluster) => cluster.nodes.filter(isContainer).flatMap((node) => checkContainer(cluster, node)),
   },
-  { name: 'features name nodes that exist', check: checkFeatures },
+  { name: 'features refer to nodes that exist', check: checkFeatures },
   {
     name: 'settings for control planes are only on control planes',
     check: (cluster) => cluster.nodes.flatMap((node) => checkRole(cluster, node)),
@@ -150,7 +150,7 @@ function checkFeatures(cluster: LintedCluster): readonly Finding[] {
       .filter((name) => !names.includes(name))
       .map((name) => {
         const guess = nearest(name, names);
-        const message = `feature \`${feature.name}\` names node \`${name}\`, which does not exist`;
+        const message = `feature \`${feature.name}\` refers to node node \`${name}\`, which does not exist`;
 
         return findingAt(
           cluster,

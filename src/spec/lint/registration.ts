@@ -89,7 +89,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
   const hint =
     'Use a key of your own domain, or set the label with kubectl once the node has joined. Otherwise the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
   const messageFor = (label: string): string =>
-    `a worker may not give itself the label ${label}: Kubernetes then rejects every update that Talos makes to the Node of \`${node.name}\` (labels, annotations and the cordon)`;
+    `a worker may not give itself the label ${label}. Kubernetes then rejects every update that Talos makes to the Node of \`${node.name}\` (labels, annotations and the cordon)`;
 
   // Labels that a later patch deletes do not reach the node.
   const labels = cluster.configOf(node)?.kubernetes.nodeLabels ?? {};
@@ -126,7 +126,7 @@ function checkTaints(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
 
   const problem = {
     ...byRule('taint-refused'),
-    message: `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon, unless its Node has them already`,
+    message: `a kubelet may not change taints. Unless the Node of the worker \`${node.name}\` already has these taints, Kubernetes rejects them along with its labels and its cordon`,
     hint: 'Write the taints under `taints:`.',
     node: node.name,
   };

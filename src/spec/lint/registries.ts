@@ -56,7 +56,7 @@ function pathProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem[]
     .map(({ registry }) => ({
       ...byRule('mirror-without-api-path'),
       name: registry,
-      message: `the mirror for ${JSON.stringify(registry)} has \`overridePath\`, but no \`/v2\` in its URL: Talos then adds none, and a registry finds no image there`,
+      message: `the mirror for ${JSON.stringify(registry)} has \`overridePath\`, but no \`/v2\` in its URL. Talos does not add it, so the registry finds no image`,
       hint: 'Remove `overridePath`, or write the whole path of the API, such as `https://harbor.example/v2/proxy`.',
     }));
 }
@@ -105,7 +105,7 @@ function plainHttpProblems(config: EffectiveConfig): readonly NamedProblem[] {
     .map((name) => ({
       name,
       ...byRule('registry-tls-over-http'),
-      message: `the registry ${name} is reached over http:// and has TLS settings: Talos refuses that, and pulls none of its own images from it`,
+      message: `the registry ${name} is reached over http:// and has TLS settings. Talos refuses that, and pulls none of its own images from it`,
       hint: 'Remove the TLS settings, or write https:// in the mirror.',
     }));
 }

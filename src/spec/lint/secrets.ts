@@ -107,7 +107,7 @@ function checkAddresses(cluster: LintedCluster): readonly Finding[] {
 function embeddedSecretFindings(cluster: LintedCluster, text: string, path: Path): readonly Finding[] {
   const [secret] = findSecretsByPattern(text);
   if (secret === undefined) return [];
-  const message = `${secret.what} is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
+  const message = `${secret.what} is in \`${path.join('.')}\` as plain text, so anyone with access to the repository can read it`;
   const hint = EMBEDDED_SECRET_HINTS[String(path[0])] ?? 'Remove the secret, or keep this file private.';
   const problem = { severity: 'warning', rule: 'secret-as-text', message, hint } as const;
   return [findingAt(cluster, path[0] === 'nodes' ? { ...problem, node: String(path[1]) } : problem, path)];
@@ -130,7 +130,7 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
 
       return secrets.map(({ what, path }) => {
         const where = document.place(path);
-        const message = `${what} is in a patch as plain text: everybody who can read the repository can read it`;
+        const message = `${what} is in a patch as plain text, so anyone with access to the repository can read it`;
         const hint =
           'Replace the secret with `${NAME}`, and declare its source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
 
@@ -180,7 +180,7 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
 
   return all.flatMap(([root, values]) => [
     ...secretsIn(values, []).map(({ what, path }) => {
-      const message = `${what} is in the values of a chart as plain text: everybody who can read the repository can read it`;
+      const message = `${what} is in the values of a chart as plain text, so anyone with access to the repository can read it`;
       return findingAt(cluster, { ...byRule('secret-in-values'), message, hint }, [...root, ...path], root);
     }),
     ...referencesIn(values, [], cluster.file).map((path) => {

@@ -33,8 +33,8 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const problem = {
     severity: adapter === undefined ? 'error' : 'warning',
     rule: 'shared-identity',
-    message: `\`${node.name}\` is identified only by ${key} ${text}, but ${why}: another machine could get its config with the cluster's keys, and lose its data`,
-    hint: 'Give the node the `mac` of a built-in network card, or a `uuid` or `serial` of its own; `ichor discover` lists what each machine has.',
+    message: `\`${node.name}\` is identified only by ${key} ${text}, but ${why}. Another machine could get its config with the cluster's keys, and lose its data`,
+    hint: 'Give the node the `mac` of a built-in network card, or a `uuid` or `serial` of its own. `ichor discover` lists what each machine has.',
     node: node.name,
   } as const;
 

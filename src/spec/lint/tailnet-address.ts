@@ -50,7 +50,7 @@ export function tailnetProblem(cluster: Cluster, node: NodeSpec, config: Effecti
 
   return {
     ...byRule('depends-on-extension'),
-    message: `${unpinnedComponents.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${unpinnedComponents.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
+    message: `${unpinnedComponents.join(' and ')} of \`${node.name}\` will use the address of ${name}. Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${unpinnedComponents.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
     hint: `Use \`features: {${name}: …}\`, which keeps etcd and the kubelet on the LAN, or set machine.kubelet.nodeIP.validSubnets${unpinnedComponents.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
     node: node.name,
   };

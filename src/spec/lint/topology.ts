@@ -63,7 +63,7 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
         cluster,
         {
           ...byRule('no-control-plane'),
-          message: 'no node has `role: controlplane`: nothing would run etcd and the Kubernetes API',
+          message: 'no node has `role: controlplane`, so nothing would run etcd and the Kubernetes API',
         },
         ['nodes'],
       ),
@@ -72,7 +72,7 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
 
   if (count % 2 === 1) return [];
 
-  const message = `${count} control planes: etcd can lose ${count - majorityOf(count)} of them, the same as with ${count - 1}`;
+  const message = `with ${count} control planes, etcd can lose ${count - majorityOf(count)} of them, the same as with ${count - 1}`;
   return [
     findingAt(cluster, { ...byRule('even-control-planes'), message, hint: `Use ${count - 1} or ${count + 1}.` }, [
       'nodes',
@@ -90,8 +90,8 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
   // A node that cannot be found hinders every run. Any other needs its identity only for an install.
   const isUnfindable = node.address.kind === 'dhcp' && node.dnsName === undefined;
   const message = isUnfindable
-    ? `node \`${node.name}\` cannot be found automatically: its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
-    : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
+    ? `node \`${node.name}\` cannot be found automatically. Its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`. A new machine gets no config until one of these identifiers is set`
+    : `\`${node.name}\` has no mac, uuid or serial, so Ichor accepts any machine at its address`;
 
   return [
     findingAt(
@@ -100,7 +100,7 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
         severity: isUnfindable ? 'warning' : 'notice',
         rule: 'no-identity',
         message,
-        hint: 'Give the node a `mac`, `uuid` or `serial`; `ichor discover` lists these values.',
+        hint: 'Give the node a `mac`, `uuid` or `serial`. `ichor discover` lists these values.',
         node: node.name,
       },
       ['nodes', node.name],

@@ -42,7 +42,7 @@ export function describeQuorumRiskHost(
 
   return (
     host &&
-    `the control planes ${namesOn(host).join(', ')} are all on ${host}: etcd loses its quorum when that host is down`
+    `the control planes ${namesOn(host).join(', ')} are all on ${host}, so etcd loses its quorum when that host is down`
   );
 }
 
@@ -80,7 +80,7 @@ function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
       cluster,
       {
         ...byRule('vm-not-made'),
-        message: `\`proxmox\` has no \`url\`: Ichor does not create or change a virtual machine for ${unmanagedNodes.map(({ name }) => name).join(', ')}`,
+        message: `\`proxmox\` has no \`url\`, so Ichor does not create or change a virtual machine for ${unmanagedNodes.map(({ name }) => name).join(', ')}`,
         hint: 'Ignore this if you or Terraform create the VMs. Otherwise set `url` and `token`: docs/guide/proxmox.md.',
       },
       ['nodes', first.name, 'proxmox'],
@@ -130,8 +130,8 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
     found.push({
       severity: 'warning',
       rule: 'vm-platform',
-      message: `\`${node.name}\` boots a metal image, which cannot get its address from Proxmox: until it has its config it needs a DHCP server`,
-      hint: 'Write `platform: nocloud`: the VM then gets its address from Proxmox at first boot.',
+      message: `\`${node.name}\` boots a metal image, which cannot get its address from Proxmox. Until it has its config, it needs a DHCP server`,
+      hint: 'Write `platform: nocloud`, so that the VM gets its address from Proxmox at first boot.',
     });
 
   for (const { key, why } of vm.ignored ?? [])
@@ -162,7 +162,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       // Only a warning if another tool creates the VM, because that tool may add the missing CPU flags.
       severity: vm.api === undefined ? 'warning' : 'error',
       rule: 'vm-cpu',
-      message: `\`${name}\` has the CPU type ${cpu}, on which Talos does not start: it needs x86-64-v2`,
+      message: `\`${name}\` has the CPU type ${cpu}, on which Talos does not start. Talos needs x86-64-v2`,
       hint: 'Write x86-64-v2-AES, or host.',
     });
 
@@ -213,7 +213,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       key: 'balloon',
       severity: 'warning',
       rule: 'vm-balloon',
-      message: `\`${name}\` may lose memory to other machines of its host, down to \`balloon\`: Kubernetes schedules pods against the memory that it saw at startup`,
+      message: `\`${name}\` may lose memory to other machines of its host, down to \`balloon\`. Kubernetes still schedules pods against the memory that it saw at startup`,
       hint: 'Leave `balloon` out.',
     });
 

@@ -65,7 +65,7 @@ function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Fi
 export function sharedDiskProblem(node: string, device: string): Problem {
   return {
     ...byRule('install-disk-has-data'),
-    message: `${device} is the install disk of \`${node}\`, and \`machine.disks\` names it too: the install would overwrite its data`,
+    message: `${device} is the install disk of \`${node}\`, and \`machine.disks\` uses it too, so the install woulduld overwrite its data`,
     hint: 'Set `install.disk` to another disk, or correct the `device`. `ichor discover` lists the disks.',
   };
 }
@@ -94,7 +94,7 @@ function missingDiskProblem(
   if (match !== undefined || kind === 'VolumeConfig' || type === 'directory' || hasUnknownType) return undefined;
   return {
     ...byRule('volume-without-disk'),
-    message: `${subject} names no disk, so Talos cannot create it`,
+    message: `${subject} specifies no disk, so Talos cannot create it`,
     hint: 'Set the volume’s disk: `disk: system` for the install disk, `disk: nvme`, or a selector from `ichor discover`. In a patch, set `provisioning.diskSelector.match`.',
   };
 }
@@ -122,7 +122,7 @@ function kernelNameProblem(node: NodeSpec, subject: string, choice: DiskChoice):
 
   return {
     ...byRule('volume-disk-by-name'),
-    message: `${subject} uses ${device}: such names change with the order in which disks are found, and ${choice.path === undefined ? 'the volume may then be created on the wrong disk' : 'a boot then mounts another disk or fails'}`,
+    message: `${subject} uses ${device}, but device names can change between boots, and ${choice.path === undefined ? 'the volume may then be created on the wrong disk' : 'a boot then mounts another disk or fails'}`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -136,7 +136,7 @@ function nvmeOnVmProblem(
   if (!lacksNvme(cluster, node) || !isNvmeOnly(choice)) return undefined;
   return {
     ...byRule('volume-disk-on-vm'),
-    message: `${subject} selects an NVMe disk, but a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
+    message: `${subject} selects an NVMe disk, but a virtual machine on Proxmox VE has NVMe only through PCI passthrough. Without that, the volume is never created`,
     hint: 'Use `disk: virtio` for a virtual disk, or `disk: system` for the install disk.',
   };
 }
@@ -183,7 +183,7 @@ function ephemeralFillsDiskProblem(
 
   return {
     ...byRule('ephemeral-takes-all'),
-    message: `volume \`${volume.name}\` of \`${node.name}\` is on the system disk, but EPHEMERAL has no \`maxSize\`: EPHEMERAL fills the disk before any other volume is created`,
+    message: `volume \`${volume.name}\` of \`${node.name}\` is on the system disk, but EPHEMERAL has no \`maxSize\`, so it fills the disk before any other volume is created`,
     hint: `Limit the size of EPHEMERAL: \`volumes: {EPHEMERAL: {maxSize: 100GB}}\`. On an installed node, that erases it.${directory}`,
   };
 }

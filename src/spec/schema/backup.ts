@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { backupLocationProblem } from '../../catalog/backup-location.ts';
 import { secretReference } from './scalars.ts';
 
-const PLACE = 'expected a folder, or s3://BUCKET/PREFIX';
+const PLACE = 'expected a directory, or s3://BUCKET/PREFIX';
 const AGE = 'expected an age such as 90m, 36h or 7d';
 const PERIOD = 'expected a period such as 30m, 6h or 1d';
 const RECIPIENT = 'expected an age recipient: age1…';

@@ -20,7 +20,9 @@ export function readAccess(env: Env, cwd: string): ApiAccess {
 
   const host = textField(env, 'KUBERNETES_SERVICE_HOST');
   if (host === undefined)
-    throw new IchorError('invalid-input', 'the store is in Kubernetes, but no API server is known', { hint: HINT });
+    throw new IchorError('invalid-input', 'the state store is in Kubernetes, but no API server is known', {
+      hint: HINT,
+    });
 
   const folder = resolve(cwd, textField(env, 'ICHOR_STORE_ACCOUNT') ?? ACCOUNT_FOLDER);
   const credentials = { caPem: read(join(folder, 'ca.crt')), certPem: '', keyPem: '' };
@@ -36,7 +38,9 @@ function readStoreKubeconfig(path: string, context: string | undefined): ApiAcce
     why: string,
     hint = 'Correct the kubeconfig, or specify another one in ICHOR_STORE_KUBECONFIG.',
   ): never => {
-    throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
+    throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the state store: ${why}`, {
+      hint,
+    });
   };
 
   return readKubeconfigAccess({ path, context, read, refuse });
@@ -48,7 +52,7 @@ function read(path: string): string {
   } catch (cause) {
     throw new IchorError(
       'secret-unavailable',
-      `the store cannot be used: ${path} cannot be read: ${describeFileError(cause)}`,
+      `the state store cannot be used: ${path} cannot be read: ${describeFileError(cause)}`,
       {
         hint: HINT,
         cause,

@@ -69,7 +69,7 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
 }
 
 const UNREACHABLE_HINT =
-  'Try again when the API server of the store answers. To repair the cluster that hosts the store, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
+  "Try again when the state store's API server is reachable. To repair the cluster that hosts it, set ICHOR_STORE=files. No replica starts a run while the state store is unreachable.";
 
 /** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
 function withStoreHint(reason: unknown, method: string, namespace: string): unknown {
@@ -78,7 +78,7 @@ function withStoreHint(reason: unknown, method: string, namespace: string): unkn
   const isNamespaceMissing = reason.code === 'not-found' && method === 'POST';
   const hints: Readonly<Record<string, string>> = {
     'permission-denied': `The account needs the Role that \`ichor export deployment\` writes, in the namespace ${namespace}.`,
-    'identity-mismatch': 'Check the server and the certificate authority in the kubeconfig of the store.',
+    'identity-mismatch': 'Check the server and the certificate authority in the kubeconfig of the state store.',
     unreachable: UNREACHABLE_HINT,
     deadline: UNREACHABLE_HINT,
   };
@@ -86,5 +86,5 @@ function withStoreHint(reason: unknown, method: string, namespace: string): unkn
   if (hint === undefined) return reason;
 
   const code = isNamespaceMissing ? 'invalid-input' : reason.code;
-  return new IchorError(code, `the store cannot be used: ${reason.message}`, { hint, cause: reason });
+  return new IchorError(code, `the state store cannot be used: ${reason.message}`, { hint, cause: reason });
 }

@@ -105,7 +105,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
         rule,
         'on',
       ]),
-    consequences: ({ to }) => (to === undefined ? [stays('devices keep what a former udev rule has set')] : []),
+    consequences: ({ to }) => (to === undefined ? [stays('devices keep what a previous udev rule has set')] : []),
   },
   // Talos replaces the file, and the kubelet's mount keeps the old one (files/etcfile.go, system/services/kubelet.go).
   etcFile: {

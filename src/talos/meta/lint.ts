@@ -77,18 +77,18 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLint
     if (links !== undefined && !links.includes(name)) {
       findings.push({
         ...byRule('meta-link-name'),
-        message: `META 0xa names the link ${name}, but the node only has ${links.join(', ')}`,
+        message: `META 0xa refers to the link ${name}, but the node only has ${links.join(', ')}`,
       });
     } else if (/^eth\d+$/.test(name) && !isClassic) {
       findings.push({
         ...byRule('meta-link-name'),
-        message: `META 0xa names the link ${name}, but links get predictable names such as enp1s0`,
+        message: `META 0xa refers to the link ${name}, but links get predictable names such as enp1s0`,
         hint: 'Add the kernel argument net.ifnames=0 to the same image, or write the predictable name.',
       });
     } else if (/^en[opsx]/.test(name) && isClassic) {
       findings.push({
         ...byRule('meta-link-name'),
-        message: `META 0xa names the link ${name}, but net.ifnames=0 calls links eth0, eth1, …`,
+        message: `META 0xa refers to the link ${name}, but net.ifnames=0 calls links eth0, eth1, …`,
         hint: 'Use the kernel’s name for the link (with `image.staticAddress`, write `link: eth0`), or remove net.ifnames=0.',
       });
     }

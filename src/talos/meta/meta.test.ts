@@ -120,7 +120,7 @@ test("a link name must match the kernel's naming scheme, and the node's links if
     { severity: 'error', rule: 'meta-link-name', hint: expect.stringContaining('net.ifnames=0') },
   ]);
   expect(lintPlatformNetwork(NETWORK, { ...BARE, links: ['eth1'] })).toMatchObject([
-    { message: 'META 0xa names the link eth0, but the node only has eth1' },
+    { message: 'META 0xa refers to the link eth0, but the node only has eth1' },
   ]);
 });
 

@@ -66,7 +66,7 @@ function deletePath(type: TypeRef, value: GoValue, target: DeleteTarget, context
   if (type.kind === 'pointer') {
     if (value !== null) return deletePath(type.of, value, target, context);
     if (isAtLeastMinor(context.minor, '1.12')) throw lookupFailed(target);
-    throw new PatchRefused('panic', `Talos' patcher crashes when a parent of ${target.whole} is not set`);
+    throw new PatchRefused('panic', `Talos's patcher crashes when a parent of ${target.whole} is not set`);
   }
 
   if (type.kind === 'any') return deleteFromAny(value, target, context);
@@ -178,7 +178,7 @@ function hasStringMethod(typeName: string, context: DeleteContext): boolean {
 function panicError(): PatchRefused {
   return new PatchRefused(
     'panic',
-    "$patch: delete: Talos' patcher crashes when an element of the list does not have the value that it looks for",
+    "$patch: delete: Talos's patcher crashes when an element of the list does not have the value that it looks for",
   );
 }
 

@@ -224,7 +224,7 @@ function fromOf({ op, from }: JsonOperation): string {
 }
 
 function panicError(what: string): PatchRefused {
-  return new PatchRefused('panic', `JSON patch: ${what} crashes Talos' own patcher`);
+  return new PatchRefused('panic', `JSON patch: ${what} crashes Talos's own patcher`);
 }
 
 function patchError(why: string): IchorError {

@@ -18,9 +18,13 @@ function mergeEntry(left: GoValue | undefined, right: GoValue, path: readonly st
 
   const where = path.join('.');
   if (right === null) {
-    throw new PatchRefused('panic', `${where}: Talos' patcher crashes when null overwrites a value in free-form data`, {
-      hint: 'Use $patch: delete to remove the key.',
-    });
+    throw new PatchRefused(
+      'panic',
+      `${where}: Talos's patcher crashes when null overwrites a value in free-form data`,
+      {
+        hint: 'Use $patch: delete to remove the key.',
+      },
+    );
   }
 
   if (goTypeOf(left) !== goTypeOf(right)) {

@@ -115,5 +115,5 @@ function unqualifiedName(typeName: string): string {
 }
 
 function nullElementError(place: MergePosition): PatchRefused {
-  return new PatchRefused('panic', `${place.path.join('.')}: Talos' patcher crashes on an element that is null`);
+  return new PatchRefused('panic', `${place.path.join('.')}: Talos's patcher crashes on an element that is null`);
 }

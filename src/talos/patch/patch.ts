@@ -335,7 +335,7 @@ class PatchRun {
     this.warnings.push({
       kind: 'lost',
       path,
-      message: `Talos' merge rules drop ${path}, because the patch does not repeat it`,
+      message: `Talos's merge rules drop ${path}, because the patch does not repeat it`,
     });
   }
 

@@ -101,7 +101,7 @@ function canonicalTree(root: SchematicNode): Emittable {
   const owner = textOf(field(root, 'owner'), 'owner');
   if (owner !== '')
     throw schematicError(
-      'names an owner, which only the enterprise edition of the factory accepts',
+      'specifies an owner, which only the enterprise edition of the factory accepts',
       field(root, 'owner')?.line,
     );
 

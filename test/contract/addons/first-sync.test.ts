@@ -154,7 +154,7 @@ test.each([
   [{ rules: [rule('*.test'), rule('a.test')], tls: [{ hosts: ['*.test'] }] }, { url: 'https://a.test/' }],
   [{ rules: [rule('a.b.test')], tls: [{ hosts: ['*.test'] }] }, { url: 'http://a.b.test/' }],
   [{ rules: [rule('a.test', '/b/.*')], tls: [{}] }, { url: 'https://a.test/b/' }],
-  [{ rules: [rule('*.test'), {}] }, { unready: 'its Ingress names no single host' }],
+  [{ rules: [rule('*.test'), {}] }, { unready: 'its Ingress does not specify a single host' }],
 ])('the URL comes from the Ingress (case %#)', async (spec, expected) => {
   const list = listing({ ingresses: [{ spec }], endpointslices: [{ endpoints: [{}] }] });
 

@@ -49,7 +49,12 @@ test.each([
     'import terraform shown.json',
   ],
   ['terraform.tfstate', '{\n  "version": 4,\n  "terraform_version": "1.9.0"\n}', 'state file', 'terraform show -json'],
-  ['template.yaml', 'kind: Cluster\ntalos: {}\n---\nkind: Workers\n', 'of Omni', 'neither examine nor take over'],
+  [
+    'template.yaml',
+    'kind: Cluster\ntalos: {}\n---\nkind: Workers\n',
+    'an Omni template',
+    'neither examine nor take over',
+  ],
   ['etcd.db', Buffer.from(`${'00'.repeat(16)}edda0ced`, 'hex'), 'etcd snapshot', NO_WAY],
   ['home.tar.age', 'age-encryption.org/v1\n\0', 'a backup', 'restore home.tar.age --dry-run'],
 ])('every command recognises %s, as its argument or in its folder', async (name, content, what, wayIn) => {

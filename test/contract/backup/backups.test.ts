@@ -175,10 +175,10 @@ test('status warns while there is no backup or the newest is older than the file
 
   expect(await status()).toContain('There is no backup');
   await world.backup('');
-  expect(await status()).not.toContain('wanted: at most');
+  expect(await status()).not.toContain('the limit is');
 
   await world.lab.wait(6 * 60_000);
-  expect(await status()).toContain('The newest backup is 6 minutes old (wanted: at most 5 minutes old).');
+  expect(await status()).toContain('The newest backup is 6 minutes old (the limit is 5 minutes).');
   settings({});
 });
 

@@ -39,7 +39,9 @@ test('the first change of a day takes a backup, except in CI, and a failure is o
   relabel();
   await inCi('apply --yes');
   expect(await backups()).toEqual([]);
-  expect(await inCi('status')).toMatch(/^! Backups: none known of etcd.* Set `backup.to`.* CI. \[no-backup\]$/m);
+  expect(await inCi('status')).toMatch(
+    /^! No backup found for etcd\..* CI unless you set `backup.to`\. \[no-backup\]$/m,
+  );
 
   relabel();
   expect(await ichor('apply --yes')).toMatch(/^Saved daily etcd backup: .*-daily\.tar\.age$/m);
@@ -48,7 +50,7 @@ test('the first change of a day takes a backup, except in CI, and a failure is o
   const [daily, ...others] = await backups();
   expect([daily?.source, others]).toEqual(['daily', []]);
   expect(await ichor(`backup verify ${daily?.location}`)).toContain('is intact');
-  expect(await ichor('status')).toMatch(/^Backups: etcd \d+ minutes? old; no node-local PVCs$/m);
+  expect(await ichor('status')).toMatch(/^The last etcd backup is \d+ minutes? old\.$/m);
 
   const directory = dirname(daily?.location ?? '');
   rmSync(directory, { recursive: true });
@@ -69,7 +71,7 @@ test('with `maxAge`, status warns once, and neither an empty file nor a daily ba
   const screen = await ichor('status');
 
   expect(readdirSync(dirname(location))).toEqual([expect.stringContaining(String(file().name))]);
-  expect(screen.match(/^.*Backups:.*$/gm)).toEqual(['Backups: none known of etcd; no node-local PVCs']);
+  expect(screen.match(/^.*No backup found.*$/gm)).toEqual(['No backup found for etcd.']);
   expect(screen.match(/\[[a-z-]*backup[a-z-]*\]/g)).toEqual(['[backup-old]']);
   expect(await ichor('backup list')).toContain('ichor (empty)');
 

@@ -115,7 +115,7 @@ test('a bundle of a simulated cluster comes from the simulated Image Factory', a
 
 test('`add` says how to get the secrets back only if it has skipped a machine of some cluster', async () => {
   const { ichor, edit } = await running(file());
-  expect(await ichor('add w-2 --yes', 1)).toMatch(/has halted because its disk has Talos already. To wipe/);
+  expect(await ichor('add w-2 --yes', 1)).toMatch(/have halted because Talos is already on its disk. To wipe/);
 
   await edit('  w-1: {', '  # w-1: {');
 

@@ -292,7 +292,7 @@ describe('status', () => {
     const conditions = await expectStatus('status-node-off', ['cp-3']);
 
     expect(conditions.filter(({ state }) => state === 'failed').map(({ name }) => name)).toEqual(['talos-api']);
-    expect(conditions.filter(({ message }) => message.startsWith('comes after'))).toEqual([]);
+    expect(conditions.filter(({ message }) => message.startsWith('not checked until'))).toEqual([]);
   });
 
   test('A known cause replaces the general one, and other lines follow it', async () => {

@@ -124,7 +124,7 @@ test.each([
 
   const [cause] = diagnose(await withOrigins(evidence, sources, new AbortController().signal));
 
-  expect(cause?.remedy).toContain(`After an edit of the file, run \`${command}\`.`);
+  expect(cause?.remedy).toContain(`After you edit the file, run \`${command}\`.`);
 });
 
 test('the end of a reverted run names the setting that the crash quotes, with its line', async () => {

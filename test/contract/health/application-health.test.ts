@@ -118,7 +118,7 @@ test('status fails when the name servers have died', async () => {
     if (surroundings !== undefined) updateMachine(turn, { surroundings: { ...surroundings, resolvers: [] } });
   });
 
-  expect((await lab.ichor('status', 3)).text).toContain('No name server answers');
+  expect((await lab.ichor('status', 3)).text).toContain('The node cannot reach any name server');
 });
 
 test('the doctor names the missing StorageClass of a claim', async () => {

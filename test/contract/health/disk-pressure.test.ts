@@ -43,8 +43,8 @@ test('an image that is evicted while it is pulled is told, with what the disk ha
   expect(during).toMatchObject({
     state: 'failed',
     message:
-      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, attempted 3 times: an image is stored twice until it is unpacked; ' +
-      'EPHEMERAL has 30.1 GB (28.0 GiB), enough for an image of 11.7 GB (10.9 GiB). Give the node a larger disk, or enlarge EPHEMERAL',
+      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, attempted 3 times. An image is stored twice until it is unpacked. ' +
+      'EPHEMERAL has 30.1 GB, enough for an image of 11.7 GB. Give the node a larger disk, or enlarge EPHEMERAL',
   });
   expect(during?.evidence).toEqual([
     expect.stringMatching(/^w-1: Pulling image "ghcr.io\/home\/rocm:7", 3 times, last at 2/),
@@ -79,9 +79,9 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     expect(during).toMatchObject({
       state: 'failed',
       message:
-        'w-1 has DiskPressure, and Longhorn uses none of its disks: make the kubelet remove unused images earlier ' +
+        'w-1 has DiskPressure, and Longhorn uses none of its disks. Make the kubelet remove unused images earlier ' +
         '(imageGCHighThresholdPercent: 70, imageGCLowThresholdPercent: 55), and check what else fills /var. ' +
-        'If the disk has room, correct its `evictionHard`, which names what must stay free',
+        'If the disk has room, correct its `evictionHard`, which sets how much space must stay free',
     });
     expect(during?.evidence.slice(-3)).toEqual([
       'w-1: DiskPressure: kubelet has disk pressure',

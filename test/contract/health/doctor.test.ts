@@ -36,9 +36,7 @@ async function blankLab(): Promise<{ lab: Lab; backend: Backend; read: (name: st
 
 test('the doctor follows a cluster from maintenance mode to health, and to a control plane that is off', async () => {
   const { lab, read } = await blankLab();
-  expect((await lab.ichor('doctor', 3)).text).toMatch(
-    /cp-1, w-1: The node is in maintenance mode[^]*only on its console/,
-  );
+  expect((await lab.ichor('doctor', 3)).text).toMatch(/cp-1, w-1: The node is in maintenance mode[^]*Only its console/);
 
   await lab.ichor('apply --yes');
   const healthy = await lab.ichor('doctor --report report.json');
@@ -54,7 +52,7 @@ test('the doctor follows a cluster from maintenance mode to health, and to a con
 
   await lab.machines.stop('cp-1');
   expect((await lab.ichor('doctor', 3)).text).toMatch(
-    /1 problem[^]*cp-1: The node is unreachable[^]*Consequences:\s+The Kubernetes API does not answer/,
+    /1 problem[^]*cp-1: The node is unreachable[^]*Consequences:\s+The Kubernetes API is unreachable/,
   );
 });
 
@@ -62,10 +60,10 @@ test('the probe passes on a healthy cluster, and leaves nothing behind; leftover
   const { lab } = await blankLab();
   await lab.ichor('apply --yes');
   expect((await lab.ichor('doctor')).text).toMatch(
-    /no problem found.*\s+No traffic[^]*--probe[^]*Not examined:[^]*--probe/,
+    /no problem found.*\s+Pod traffic and DNS were not tested[^]*--probe[^]*Not examined:[^]*--probe/,
   );
   expect((await lab.ichor('doctor --probe')).text).toMatch(
-    /no problem found.*\s+! Backups.*\s+Not examined:\s+whether your/,
+    /no problem found.*\s+! No backup found.*\s+Not examined:\s+whether your/,
   );
 
   await lab.witness.put('/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.metrics.k8s.io', DEAD_API_SERVICE);
@@ -164,7 +162,7 @@ describe('a report', () => {
     [
       'a missing install disk',
       all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
-      /stays in its first stage/,
+      /waits without reporting an error/,
     ],
     ['wrong checksums', node({ checksumErrors: 40 }), /InCsumErrors rose by 40[^]*EthernetConfig/],
     [
@@ -186,7 +184,7 @@ describe('a report', () => {
     [
       'a missing static address',
       inside('wanted', { address: '10.0.4.22' }),
-      /the file says 10\.0\.4\.22; the node has 10\.0\.4\.21/,
+      /it should have 10\.0\.4\.22, but has 10\.0\.4\.21/,
     ],
     [
       'another version of Talos',
@@ -228,9 +226,9 @@ test.each([
     /etcd-full[^]*ichor etcd alarms --clear/,
   ],
   ['PXE-E53: No boot filename received', 0, /PXE-2/],
-  ['etcdserver: no leader', 0, /fits several faults/],
+  ['etcdserver: no leader', 0, /has several possible causes/],
   ['failed to install: no disk found at /dev/sda', 0, /install-disk-missing/],
-  ['write /home/me/talos.iso: no space left on device', 1, /names a path or program/],
+  ['write /home/me/talos.iso: no space left on device', 1, /mentions a path or program/],
   ['something else entirely', 1, /does not know this message/],
 ])('the message "%s" is explained without a cluster file', async (text, code, expected) => {
   const result = await folder.run(['doctor', text]);

@@ -123,7 +123,7 @@ test('with its document an extension’s service runs; without it, status tells 
   expect(after).toMatchObject({
     state: 'failed',
     message: expect.stringContaining(
-      'extension tailscale is installed but not configured: the boot cannot finish without the ExtensionServiceConfig tailscale',
+      'extension tailscale is installed but not configured. The boot cannot finish without the ExtensionServiceConfig tailscale',
     ),
   });
 });
@@ -141,7 +141,7 @@ test('firmware that the kernel asked for in vain is told with the extension that
   expect(before).toMatchObject({ state: 'succeeded' });
   expect(after).toMatchObject({
     state: 'waiting',
-    message: 'cp-1: r8169 0000:02:00.0 asked for rtl_nic/rtl8125b-2.fw: extension realtek-firmware has it',
+    message: 'cp-1: r8169 0000:02:00.0 asked for rtl_nic/rtl8125b-2.fw: the extension realtek-firmware provides it',
   });
 });
 

@@ -21,7 +21,7 @@ nodes:
   w-1: { role: worker, address: 10.0.4.121, mac: "00:23:24:00:01:21", install: { disk: { serial: S2 } } }
 `;
 const VOLUME = 'volumes: { data: { disk: system, size: 1GB } }';
-const NOTE = /may be only an edit.*`ichor apply`/s;
+const NOTE = /may be an edit.*`ichor apply`/s;
 
 const readRecord = (home: OperatorWorld): Promise<AppliedRecord> =>
   home.withKubernetes(async ({ objects }) =>

@@ -11,7 +11,7 @@ import { openAsReader, READER } from '../../support/reader-folder.ts';
 import { plainSetup } from '../../support/talosconfig-folder.ts';
 
 const PLAIN = plainSetup('v1.14.1');
-const gapsIn = (text: string) => text.match(/(?<=what these credentials may not read: ).*/g) ?? [];
+const gapsIn = (text: string) => text.match(/(?<=these credentials may not read: ).*/g) ?? [];
 
 test("the guide's role only reads, and reaches neither Secrets nor subresources", () => {
   for (const { apiGroups, resources, verbs } of READER_ROLE.rules) {
@@ -37,7 +37,7 @@ test.each([
   expect(gapsIn(doctor.text)).toEqual([['admission', 'permissions', 'the health of the kubelets', ...gaps].join('; ')]);
 
   for (const { text } of [status, doctor]) {
-    expect(text.match(/what needs the role os:admin/g)).toHaveLength(1);
+    expect(text.match(/these need the role os:admin/g)).toHaveLength(1);
     expect(text).not.toContain('not permitted');
     expect(text).not.toContain(token);
   }
@@ -62,7 +62,7 @@ test('what was not checked is never good', async () => {
 });
 
 test.each([
-  ['nothing', [], /Nodes, without which/],
+  ['nothing', [], /the Nodes, which all other/],
   ['only Nodes', [{ apiGroups: [''], resources: ['nodes'], verbs: ['list'] }], /the check "CoreDNS"/],
 ])('a role that reads %s changes no exit code, and hides no dead control plane', async (_, rules, gap) => {
   const { read, simulation, wait } = await openAsReader(PLAIN, { ...READER_ROLE, rules });
@@ -104,7 +104,7 @@ test('a token or a certificate works, inline or from a file, and also beside an 
 
   const mixed = await run('doctor --talosconfig talosconfig --kubeconfig kubeconfig');
   expect([mixed.code, gapsIn(mixed.text).length]).toEqual([0, 1]);
-  expect(mixed.text).not.toContain('what needs the role os:admin');
+  expect(mixed.text).not.toContain('these need the role os:admin');
 });
 
 test('credentials that cannot work are an error with its reason', async () => {

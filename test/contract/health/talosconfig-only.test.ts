@@ -120,10 +120,10 @@ test('nodes that only the endpoint reaches are examined through it', async () =>
   );
   write({ own: await contextOf({ endpoints: ['talos.example'] }) });
 
-  expect((await ask('doctor')).text).toMatch(/no problem found on 4 nodes[^]*each API server by itself/);
+  expect((await ask('doctor')).text).toMatch(/no problem found on 4 nodes[^]*the individual API servers/);
   simulation.power('m4', 'off');
   await wait(120_000);
-  expect((await ask('doctor')).text).toMatch(/: 1 problem\n.*Backups.*\n\n✗ talos-[^,\n]+\[node-down\]/);
+  expect((await ask('doctor')).text).toMatch(/: 1 problem\n.*No backup found.*\n\n✗ talos-[^,\n]+\[node-down\]/);
 });
 
 test('the advice names the setting on its node, and no secret is printed or reported', async () => {
@@ -189,7 +189,7 @@ test.each([
 
   const { code, text } = await ask('doctor');
 
-  expect(text).toMatch(new RegExp(`: 1 warning\n.*Backups.*\n\n! .*\\[${rule}\\]`));
+  expect(text).toMatch(new RegExp(`: 1 warning\n.*No backup found.*\n\n! .*\\[${rule}\\]`));
   expect(text).not.toMatch(/ichor apply|the cluster file/);
   expect(code).toBe(0);
 });
@@ -200,7 +200,7 @@ test('a changed hostname is named, with the Node that it has left', async () => 
   await wait(360_000);
 
   expect((await ask('doctor')).text).toMatch(
-    /: 1 problem.*\n.*Backups.*\n\n✗ renamed: .*\[hostname-changed\][^]*`kubectl delete node talos-\S+`/,
+    /: 1 problem.*\n.*No backup found.*\n\n✗ renamed: .*\[hostname-changed\][^]*`kubectl delete node talos-\S+`/,
   );
 });
 
@@ -234,14 +234,18 @@ test('a talosconfig that gives no access gets an error that says why', async () 
   expect(await failure({ own: { ...own, endpoints: [] } }, ` --endpoints ${WORKER}`)).toMatch(
     /^0 .*no problem found on 4/,
   );
-  expect(await failure({ own }, ' --file cluster.yaml')).toMatch(/^1 error: --talosconfig takes the place/);
+  expect(await failure({ own }, ' --file cluster.yaml')).toMatch(
+    /^1 error: --talosconfig cannot be combined with the cluster file/,
+  );
 
   for (const command of ['doctor', 'status'])
     expect((await run(command)).text).toMatch(/no cluster file[^]*--talosconfig FILE/);
 
   for (const name of ['m1', 'm2', 'm3']) simulation.power(name, 'off');
-  expect(await failure({ own })).toMatch(/^5 error: no endpoint answers/);
-  expect(await failure({ own: { ...own, nodes: [WORKER] } })).toMatch(/^5 error: only workers answer/);
+  expect(await failure({ own })).toMatch(/^5 error: no endpoint is reachable/);
+  expect(await failure({ own: { ...own, nodes: [WORKER] } })).toMatch(
+    /^5 error: workers are reachable, but no control plane/,
+  );
 });
 
 test("nodes that share a Service's address, as with IPVS, are told apart", async () => {

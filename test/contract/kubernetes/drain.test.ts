@@ -143,7 +143,7 @@ describe('a worker that is rebooted', () => {
       expect.objectContaining({
         severity: 'warning',
         message: expect.stringMatching(
-          /^w-2: the budget default\/db never allows evicting default\/db-\S+: it needs all 2 pods$/,
+          /^w-2: the PodDisruptionBudget default\/db never allows evicting default\/db-\S+: it needs all 2 pods$/,
         ),
         hint: expect.stringContaining('--confirm suspend:budget/default/db'),
       }),

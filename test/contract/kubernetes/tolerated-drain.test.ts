@@ -50,7 +50,9 @@ test.each([
   const { text } = await lab.ichor(`${command} --yes`);
 
   expect(text).toContain('w-1 is cordoned and drained of what can move (1 pod)');
-  expect(text).toMatch(/down until it is back: default\/p\S+, default\/p\S+ These budgets are not enforced/);
+  expect(text).toMatch(
+    /down until it is back: default\/p\S+, default\/p\S+ These PodDisruptionBudgets are not enforced/,
+  );
   expect(text).not.toMatch(/dns-on-one-node|DNS may still/);
   expect((await placesOf(lab, 'kube-system', 'k8s-app=kube-dns')).toSorted()).toEqual(places);
 });

@@ -98,7 +98,7 @@ describe('the history', () => {
   });
 
   test.each([
-    ['a reader', { roles: ['os:reader'] }, 'without the admin role that still opens'],
+    ['a reader', { roles: ['os:reader'] }, 'without the admin role that still gives access'],
     [
       'an admin, expired',
       { roles: ['os:admin'], now: new Date(Date.now() - 7_200_000), ttlMs: 60_000 },

@@ -123,7 +123,7 @@ test('a reference is searched for on any branch, no value reaches Git, and the h
   const said = await ichor('secrets check --git', { env });
 
   expect(said).toContain('{ env: A } (committed as run.sh)');
-  expect(said).toContain('Not searched for: the secrets of { exec: [touch, …] }');
+  expect(said).toContain('Ichor cannot read { exec: [touch, …] }');
   expect(clone.git('status', '--porcelain')).toBe('');
   expect(read('../bin/calls').match(/cat-file/g)).toHaveLength(3);
   for (const value of [CANARY, trustdinfo.token]) expect(said + read('../bin/calls')).not.toContain(value);
@@ -178,5 +178,5 @@ test.each([
   expect(said).toContain('the comment on line 1');
   expect(said + (await ichor('secrets check --staged', { code }))).not.toContain(CANARY);
   clone.commit({ [file]: read(file).replace(/.*\n/, '') });
-  expect(await ichor('secrets check --git')).not.toMatch(/error|Not searched/);
+  expect(await ichor('secrets check --git')).not.toMatch(/error|did not search/);
 });

@@ -157,8 +157,8 @@ test("a reader's alert quotes no log, and resolves although its rule is only par
 test.each([
   [`watch ${ADMIN} --apply`, '--apply changes a cluster to match its file'],
   [`watch ${ADMIN} --git https://git.example/ops`, '--git reads cluster files'],
-  [`watch ${ADMIN} cluster.yaml`, 'takes the place of the cluster file'],
-  [`ui ${ADMIN} --file cluster.yaml`, 'takes the place of the cluster file'],
+  [`watch ${ADMIN} cluster.yaml`, 'cannot be combined with the cluster file'],
+  [`ui ${ADMIN} --file cluster.yaml`, 'cannot be combined with the cluster file'],
   ['watch --talosconfig reader', 'Add --kubeconfig'],
   ['ui --kubeconfig kubeconfig', 'no effect without --talosconfig'],
 ])('%s is refused', async (words, reason) => {

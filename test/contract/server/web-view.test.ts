@@ -442,7 +442,7 @@ test('the view marks newer versions from the last lookup, and says what the back
   const { notes } = await view.json('clusters/home/protection');
 
   expect(updates[0]).toMatchObject({ name: 'talos', newer: 'v1.14.99', knownFrom: 'lookup of 2099-01-02' });
-  expect(JSON.stringify(notes)).toMatch(/schedules no backup.*no data of any volume/);
+  expect(JSON.stringify(notes)).toMatch(/schedules no backup.*no volume data/);
   expect((await view.json('clusters/home/boots')).isInFile).toBe(false);
 });
 

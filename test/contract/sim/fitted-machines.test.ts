@@ -202,12 +202,12 @@ test.each<[string, Case, RegExp]>([
   [
     'two unlimited volumes on one disk',
     { patches: ['a', 'b'].map((name) => volume('UserVolume', name, 'disk.serial == "D"')) },
-    /do not fit/,
+    /more than the disk's/,
   ],
   [
     'a volume that is larger than its disk',
     { patches: [volume('UserVolume', 'data', '!system_disk && disk.size < 100u * GB', 'minSize: 1TB')] },
-    /do not fit/,
+    /more than the disk's/,
   ],
   [
     'an alias that nothing defines',

@@ -34,7 +34,7 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       link.losesReplies = 1;
       await expect(run(journal.append('home', event('netboot', 2)))).rejects.toMatchObject({ code: 'unreachable' });
       link.isCut = true;
-      await expect(run(journal.append('home', event('netboot', 3)))).rejects.toThrow('the store cannot be used');
+      await expect(run(journal.append('home', event('netboot', 3)))).rejects.toThrow('the state store cannot be used');
       await expect(run(journal.read('home', 'netboot'))).rejects.toMatchObject({ code: 'unreachable' });
 
       link.isCut = false;

@@ -24,7 +24,7 @@ const PRUNE = /^ichor apply --prune( --node \S+)?$/;
 
 /** Every fault of a doctor scenario. The scenarios accept no other name, and `test/contract/health/cures.test.ts` needs a row for each. */
 export const ADVICE = {
-  'dns-fails': { byHand: /reach its name servers on port 53/ },
+  'dns-fails': { byHand: /reaches its name servers on port 53/ },
   'gateway-unreachable': { byHand: /bring the router back/ },
   'registry-unreachable': { byHand: /Bring the registry back, open the firewall/ },
   'image-not-found': { byHand: /in the pod's manifest/ },
@@ -33,14 +33,14 @@ export const ADVICE = {
   'packet-loss': { byHand: /cable, switch port/ },
   'pod-traffic-fails': { byHand: /Allow the traffic of flannel/ },
   'address-taken': { byHand: /another address/ },
-  'node-down': { byHand: /Check power/ },
+  'node-down': { byHand: /Check the machine's power/ },
   corefile: { byHand: /Correct the Corefile/ },
   'node-cordoned': {},
   'coredns-down': {},
   'manifest-object-missing': {},
   'in-maintenance': {},
   'etcd-not-bootstrapped': { choose: APPLY },
-  'cni-missing': { byHand: /the CNI that `network.cni` names/, choose: APPLY },
+  'cni-missing': { byHand: /the CNI set in `network\.cni`/, choose: APPLY },
   'node-not-registered': { choose: APPLY, followUp: 'reboot cp-2' },
   'kubelet-bad-setting': { choose: PRUNE },
   'serving-certificate-pending': { choose: PRUNE },

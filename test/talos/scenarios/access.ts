@@ -61,7 +61,7 @@ async function checkReadOnly(lab: Lab, run: (line: string) => Promise<string>): 
   const doctor = (await lab.ichor(`doctor ${READER}`)).text;
 
   for (const text of [status, doctor]) {
-    expect.soft(text.match(/what needs the role os:admin/g), text).toHaveLength(1);
+    expect.soft(text.match(/these need the role os:admin/g), text).toHaveLength(1);
     expect.soft(text).not.toMatch(/not permitted|not authorized/);
   }
 

@@ -48,7 +48,7 @@ export const onboarding: Scenario = {
 export const secondHand: Scenario = {
   name: 'single-second-hand',
   title:
-    'a used machine is installed only with time and after consent, and its boot medium is reported until it is removed',
+    'a used machine is installed only with time and after consent, and its boot media is reported until it is removed',
   on: { controlPlanes: 0, workers: 0, hasVm: true, isBlank: true },
   isRealOnly: true,
   makesFaults: true,
@@ -85,7 +85,7 @@ export const secondHand: Scenario = {
     expect.soft((await lab.start('doctor').ended).text).toContain('holds TALOS_V1_14_1');
 
     await lab.real.vm.removeStick();
-    await lab.eventually(async () => expect((await lab.ichor('status')).text).not.toContain('boot medium'));
+    await lab.eventually(async () => expect((await lab.ichor('status')).text).not.toContain('still attached'));
   },
 };
 

@@ -29,7 +29,7 @@ export const vmStartOver: Scenario = {
     const scan = await lab.start(`init --discover --subnet ${SITE.subnet} --yes --machines 1 --print`).ended;
     expect.soft(oneLine(scan.text)).toContain(OFF_OR_HALTED);
     expect.soft(oneLine(scan.text)).toContain(WIPE_OLD_TALOS);
-    expect.soft(oneLine((await lab.start('doctor').ended).text)).toMatch(/ISO again/);
+    expect.soft(oneLine((await lab.start('doctor').ended).text)).toMatch(/booted from its USB drive or ISO|ISO again/);
 
     const [message = ''] = HALTED.exec(readFileSync(lab.real.consoleOf(VM.name), 'utf8')) ?? [];
     const advice = oneLine(await lab.real.output('ichor', 'doctor', message));

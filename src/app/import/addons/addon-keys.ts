@@ -59,6 +59,6 @@ export function addonNotes(addons: RunningAddons | undefined, cluster: Cluster |
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
   const lost = notReinstalled(withEffectiveNetwork(cluster), manifests, addons.installations);
   if (lost.length === 0) return addons.notes;
-  const reason = 'these keep running, but a rebuild from this file would not bring them back';
+  const reason = 'these keep running, but a rebuild from this file would not reinstall them';
   return [...addons.notes, { kind: 'lost', place: 'Kubernetes', what: lost.join(', '), reason }];
 }

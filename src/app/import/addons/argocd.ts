@@ -40,7 +40,7 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
     note(
       'check',
       others.map(titleOf).join(', '),
-      'the cluster file has only the credentials of the root repository; list these Secrets under `keep.secrets` unless they are in Git',
+      'the cluster file has only the credentials of the root repository. List these Secrets under `keep.secrets` unless they are in Git',
     );
 
   const marks = (kind: 'labels' | 'annotations') =>
@@ -71,7 +71,7 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
     reading.note(
       'lost',
       'the settings of Argo CD',
-      'there is no Helm release to read them from; specify your own `values` or `manifests`',
+      'there is no Helm release to read them from. Specify your own `values` or `manifests`',
     );
 
   const running = imageVersion(controller);
@@ -82,7 +82,7 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
     };
 
   if (version === undefined)
-    reading.note('lost', 'the version of Argo CD', 'the cluster does not record it; set `version`');
+    reading.note('lost', 'the version of Argo CD', 'the cluster does not record it. Set `version`');
 
   return {
     version,
@@ -108,7 +108,7 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
     note(
       'lost',
       'the repository',
-      'Ichor could not identify a single root Application that syncs one Git folder; set `repo` and `path`',
+      'Ichor could not identify a single root Application that syncs one Git directory. Set `repo` and `path`',
     );
 
   return root;
@@ -170,14 +170,14 @@ async function readSync(reading: AddonReading, { root, login, controller }: Sync
     note(
       'lost',
       `${[...lost].join(', ')} of ${titleOf(root)}`,
-      'the cluster file has no key for this setting, so a rebuild renders the Git folder without it',
+      'the cluster file has no key for this setting, so a rebuild renders the Git directory without it',
     );
 
   if (ownerOf(root).kind !== 'ichor')
     note(
       'changed',
       titleOf(root),
-      'a rebuild recreates this Application as `cluster`, in the project `default`; it then syncs into `argocd` automatically, without pruning',
+      'a rebuild recreates this Application as `cluster`, in the project `default`. It then syncs into `argocd` automatically, without pruning',
     );
 
   const [, host] = /^(?:ssh:\/\/)?(?:[^@/]+@)?([\w.-]+)/.exec(repo) ?? [];

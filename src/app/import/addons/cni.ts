@@ -55,7 +55,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     note(
       'check',
       'IPsec',
-      'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`',
+      'after a rebuild, Cilium needs the Secret with the IPsec keys. List that Secret under `keep.secrets`',
       'Kubernetes',
     );
 
@@ -114,7 +114,7 @@ async function readCalico(reading: AddonReading, { workload }: Agent): Promise<F
     reading.note(
       'changed',
       'Calico',
-      "it runs without its operator; a rebuild installs it with the operator and Ichor's settings",
+      "it runs without its operator. A rebuild installs it with the operator and Ichor's settings",
     );
 
   await noteOwnObjects(reading, 'crd.projectcalico.org', ['felixconfigurations', 'bgpconfigurations', 'bgppeers']);
@@ -149,7 +149,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
 
 function versionOrNote({ note }: AddonReading, workload: LiveObject): string | undefined {
   const version = imageVersion(workload);
-  if (version === undefined) note('lost', 'the version', 'the image tag has no version; set `version`');
+  if (version === undefined) note('lost', 'the version', 'the image tag has no version. Set `version`');
   return version;
 }
 
@@ -160,5 +160,5 @@ async function noteOwnObjects({ list, note }: AddonReading, group: string, plura
     .filter((object) => !['flux', 'argocd', 'talos'].includes(ownerOf(object).kind))
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   if (names.length > 0)
-    note('lost', names.join(', '), 'the cluster file has no key for these objects; keep them in Git', 'Kubernetes');
+    note('lost', names.join(', '), 'the cluster file has no key for these objects. Keep them in Git', 'Kubernetes');
 }

@@ -29,7 +29,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const { labels = {}, namespace } = controller.metadata;
   const version = /^v?(2\.\d+\.\d+)/.exec(labels['app.kubernetes.io/version'] ?? '')?.[1];
   if (version === undefined)
-    note('lost', 'the version of Flux', 'its controllers have no version label; set `version`');
+    note('lost', 'the version of Flux', 'its controllers have no version label. Set `version`');
 
   if (namespace !== NAME || /helm|operator/i.test(labels['app.kubernetes.io/managed-by'] ?? ''))
     note(
@@ -41,7 +41,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const roots = reading.installations.map(({ object }) => object).filter(({ kind }) => kind === 'Kustomization');
   const root = roots.length === 1 ? roots[0] : roots.find(({ metadata }) => metadata.name === NAME);
   if (root === undefined && roots.length > 0)
-    note('lost', 'the repository', 'several Kustomizations could be the root; set `repo` and `path`');
+    note('lost', 'the repository', 'several Kustomizations could be the root. Set `repo` and `path`');
 
   return {
     version,
@@ -73,7 +73,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
     note(
       'lost',
       `${others.join(', ')} of the Secret ${secret}`,
-      '`credentials` takes only a password or an SSH key; set one before a rebuild',
+      '`credentials` takes only a password or an SSH key. Set one before a rebuild',
     );
 
   noteOtherSecret(reading, secret, NAME);
@@ -89,7 +89,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
         'a rebuild restores these fields only if the object is in Git',
       );
 
-    if (object.metadata.name !== NAME) note('changed', titleOf(object), `a rebuild names it ${NAME}`);
+    if (object.metadata.name !== NAME) note('changed', titleOf(object), `a rebuild renames it to ${NAME}`);
   }
 
   const login = { ...data, sshKey: data['identity'], knownHosts: data['known_hosts'] };
@@ -123,7 +123,7 @@ async function readAgeKey(
     reading.note(
       'lost',
       `decryption keys in ${lost.join(', ')}`,
-      'a cluster file supports age keys from only one Secret; list these Secrets under `keep.secrets`',
+      'a cluster file supports age keys from only one Secret. List these Secrets under `keep.secrets`',
       'Kubernetes',
     );
 
@@ -136,6 +136,6 @@ function noteOtherSecret({ note }: AddonReading, name: string | undefined, own: 
     note(
       'changed',
       `the Secret ${name}`,
-      `a rebuild names it ${own}. If Git refers to the old name, list that Secret under \`keep.secrets\``,
+      `a rebuild renames it to ${own}. If Git refers to the old name, list that Secret under \`keep.secrets\``,
     );
 }

@@ -73,7 +73,7 @@ function chooseAgent(reading: AddonReading, agents: readonly ProductWithWorkload
       reading.note(
         'check',
         'none',
-        'no known CNI is running; set `network.cni`, or a rebuilt cluster will have no CNI',
+        'no known CNI is running. Set `network.cni`, or a rebuilt cluster will have no CNI',
       );
     return undefined;
   }

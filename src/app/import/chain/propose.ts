@@ -258,13 +258,13 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
   note(
     'check',
     'a proposed chain',
-    'a new cluster gets these items first. The import has checked them with stand-ins; `ichor rebuild --dry-run` renders the real charts',
+    'a new cluster gets these items first. The import has checked them with mocks. `ichor rebuild --dry-run` renders the real charts',
   );
 
   if (clone === undefined && links.releases.length > 0)
     note(
       'check',
-      'no Git repository around the cluster file',
+      'the cluster file is not in a Git repository',
       'an import into your clone also finds helmfiles and SOPS Secrets',
     );
 
@@ -274,7 +274,7 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
     note(
       'lost',
       `the Secret ${pullSecret}`,
-      'Flux fetches with it; list it under `bootstrap.secrets` or `keep.secrets`',
+      'Flux uses it to fetch. List it under `bootstrap.secrets` or `keep.secrets`',
     );
 
   // The check of the chain reports this for a tool that a release brings.

@@ -58,7 +58,7 @@ test.each([
   ['is in use as swap', mountedOn('[SWAP]'), 'Use another drive'],
   ['unusually large', { ...mountedOn('/media/me/Backup'), size: 2e12 }, 'Use another drive'],
   ['write-protected', { ro: true }, 'Turn its write protection off'],
-  ['no medium', { size: 0 }, 'plug it in again'],
+  ['no media', { size: 0 }, 'plug it in again'],
 ])('the obstacle "%s" is listed with its cure, and stops the download', async (obstacle, drive, cure) => {
   const { usb, device, effects } = computer(drive);
 

@@ -47,7 +47,7 @@ async function bundleProtectionFromFlags(
   { plaintext, age, ownKey }: WriteFlags,
 ): Promise<BundleProtection | undefined> {
   if (ownKey && (plaintext || age !== undefined))
-    throw new IchorError('invalid-input', '--own-key excludes --age and --plaintext');
+    throw new IchorError('invalid-input', '--own-key cannot be combined with --age or --plaintext');
   if (plaintext) return { kind: 'plaintext' };
   if (age !== undefined) return { kind: 'recipients', recipients: age };
   return ownKey ? ownKeyProtection(context) : undefined;

@@ -13,7 +13,7 @@ import { readInput } from '../../input.ts';
 import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
 
-const HOW_TO_ACCEPT = `If a file is only a template, add the line \`PATH ${ACCEPT_ATTRIBUTE}\` to .gitattributes, and stage it. That never accepts a private key, a token or a secret that you use.`;
+const HOW_TO_ACCEPT = `If a file is only a template, add the line \`PATH ${ACCEPT_ATTRIBUTE}\` to .gitattributes, and stage it. Private keys, tokens and secrets in use are still reported.`;
 
 export async function runCheckSecrets(
   this: IchorContext,
@@ -60,8 +60,7 @@ function searchedLines(
   if (accepted !== undefined) lines.push(`Accepted by .gitattributes: ${shortList(accepted)}.`);
   if (encrypted > 0) lines.push(`Checked the recipients of ${counted(encrypted, 'SOPS file')}.`);
   lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history, true));
-  if (unread.length > 0)
-    lines.push(`Not searched for: the secrets of ${shortList(unread)}, which this check cannot read.`);
+  if (unread.length > 0) lines.push(`Ichor cannot read ${shortList(unread)}, so it did not search for those secrets.`);
 
   return lines;
 }

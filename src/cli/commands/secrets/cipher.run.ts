@@ -108,7 +108,7 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
   const { recipients, removed } = await rotateFile(optionsOf(this, file, flags));
   say(
     this,
-    `${file}: encrypted again for ${recipients.join(', ')}. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
+    `${file}: encrypted again for ${recipients.join(', ')}. The secrets themselves are unchanged. After a leak, run \`ichor rotate all\` to replace the cluster's secrets.`,
   );
   await reportAccess(this, file, recipients);
   await reportRemainingAccess(this, file, removed);
@@ -119,7 +119,12 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
   if (change === undefined) {
     const keyed = await readFileKeys(this, file);
     const differs = keyed !== undefined && (await recipientFindings(this.cwd, [keyed])).length > 0;
-    say(this, differs ? `${file} is unchanged: it has these age recipients.` : `${file} already has these recipients.`);
+    say(
+      this,
+      differs
+        ? `${file} is unchanged, because it already has these age recipients.`
+        : `${file} already has these recipients.`,
+    );
     await reportRecipients(this, file);
     return;
   }
@@ -139,7 +144,7 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
     });
 
   refuseLarger(MAX_SECRET_BYTES, value, `the value of ${key}`);
-  const recipientHint = 'Write a .sops.yaml, or run this in the folder of a cluster.yaml whose bundle is encrypted.';
+  const recipientHint = 'Write a .sops.yaml, or run this in the directory of a cluster.yaml whose bundle is encrypted.';
   const options = { ...newFileOptions(this, file, {}), recipientHint };
   const recipients = await createFileWithValue(options, key.split('.'), value);
 

@@ -32,7 +32,7 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
   const config = await readActiveMachineConfig(session, { signal: context.signal });
   if (config !== undefined) return config.text;
 
-  throw new IchorError('not-found', `${node} has no machine config: it is in maintenance`, {
+  throw new IchorError('not-found', `${node} is in maintenance mode, so it has no machine config`, {
     hint: 'Specify a running control plane.',
   });
 }
@@ -51,7 +51,7 @@ async function openContext(context: IchorContext, flags: FromNodeFlags, file: st
   if (found !== undefined) return requireUsableContext(found, file);
 
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a certificate`, {
-    hint: `It has ${[...contexts.keys()].join(', ') || 'none'}: choose one with --context.`,
+    hint: `It has ${[...contexts.keys()].join(', ') || 'none'}. Choose one with --context.`,
   });
 }
 

@@ -4,8 +4,8 @@ import { conditional } from '../../remedy.ts';
 export const kubeconfigMissing: Rule = {
   id: 'kubeconfig-missing',
   component: 'client',
-  title: 'kubectl or Helm on this computer has no cluster to call',
-  why: 'Without a kubeconfig that has a current context, they call localhost:8080.',
+  title: 'kubectl or Helm on this computer has no cluster configured',
+  why: 'Without a kubeconfig that has a current context, they connect to localhost:8080.',
   remedy: ['Once the cluster runs, run ', conditional('ichor kubeconfig'), ', and check `KUBECONFIG`.'],
   texts: {
     other: [

@@ -6,6 +6,6 @@ export const roleTooWeak: Rule = {
   component: 'client',
   title: "The client certificate's role does not allow this call",
   why: 'Changes need the role os:admin, and a few calls exist only in maintenance mode.',
-  remedy: [conditional('ichor talosconfig'), ' writes a certificate with os:admin.'],
+  remedy: [conditional('ichor talosconfig'), ' creates a certificate with os:admin.'],
   texts: { talos: ['PermissionDenied … not authorized'] },
 };

@@ -5,7 +5,7 @@ export const talosconfigMissing: Rule = {
   id: 'talosconfig-missing',
   component: 'client',
   title: 'talosctl on this computer has no endpoints',
-  why: 'It finds no talosconfig, or the current context is not set or lists no endpoints.',
+  why: 'There is no talosconfig, or its current context is unset or has no endpoints.',
   remedy: ['Run ', conditional('ichor talosconfig'), ', and check `TALOSCONFIG`.'],
   texts: { other: ['failed to determine endpoints', 'no context is set'] },
 };

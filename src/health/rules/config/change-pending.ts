@@ -10,8 +10,8 @@ export const changePending: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The cluster file has changes that are not applied yet',
-  why: 'The file differs from what was last applied: it was edited since, or somebody has applied another version of it. The health checks expect a change only once it is applied.',
-  remedy: [inspect('ichor plan'), ' shows the steps, and what they wait for.'],
+  why: 'The file was edited after the last apply, or somebody applied a different version. Health checks ignore a change until it is applied.',
+  remedy: [inspect('ichor plan'), ' shows the pending changes.'],
   find: onCluster(({ pending }) => {
     if (pending === undefined) return false;
 
@@ -22,7 +22,7 @@ export const changePending: Rule = {
     return {
       evidence: changes,
       summary: () => `${summary}. ${capitalised(reverted)}`,
-      remedy: 'Undo or correct the edit, unless you have fixed the cause.',
+      remedy: 'Undo or correct the edit, unless you have already fixed the cause.',
     };
   }),
 };

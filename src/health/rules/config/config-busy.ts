@@ -5,7 +5,7 @@ export const configBusy: Rule = {
   id: 'config-busy',
   component: 'machine',
   title: 'The node is applying another config',
-  why: 'A second tool or person is changing the config, or the node is about to reboot.',
+  why: 'Another tool or person is changing the config, or the node is about to reboot.',
   remedy: ['Wait until ', inspect('ichor status'), ' shows the node as running, and try again.'],
   texts: {
     talos: [

@@ -6,7 +6,7 @@ export const configSetTwice: Rule = {
   component: 'machine',
   title: 'A setting is in the config twice',
   why: 'A patch adds a document that already exists, or sets a legacy field as well as the document that replaces it. From Talos 1.12 on, generated configs have a HostnameConfig.',
-  remedy: [inspect('ichor check'), ' names both places. Keep one.'],
+  remedy: [inspect('ichor check'), ' shows both places. Keep one.'],
   texts: {
     talos: [
       'duplicate document',

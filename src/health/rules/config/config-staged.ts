@@ -17,8 +17,8 @@ export const configStaged: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   severity: 'warning',
-  title: 'Somebody has staged a config that the cluster file does not ask for',
-  why: 'Any reboot of the node applies it. Until then, Ichor sends the node no other config.',
+  title: 'The node has a staged config that differs from the cluster file',
+  why: "The next reboot applies it. Until then, Ichor does not change the node's config.",
   settings: [],
   remedy: REMEDY,
   find: onNodes((node) => {

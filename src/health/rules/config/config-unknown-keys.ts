@@ -6,7 +6,7 @@ export const configUnknownKeys: Rule = {
   component: 'machine',
   title: 'Talos rejects a key or value of the config',
   why: 'The key is misspelt or newer than the Talos version on the node, or its value is invalid.',
-  remedy: [inspect('ichor check'), ' names the file and line.'],
+  remedy: [inspect('ichor check'), ' shows the file and line.'],
   texts: {
     talos: [
       'unknown keys found during decoding',

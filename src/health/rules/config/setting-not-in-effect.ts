@@ -7,8 +7,8 @@ export const settingNotInEffect: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   severity: 'warning',
-  title: "A kernel setting of the node's config is not in effect",
-  why: 'Talos stores any sysctl. The kernel refuses a wrong name or value, and a name whose module is not loaded.',
+  title: "A kernel setting in the node's config is not in effect",
+  why: 'Talos accepts any sysctl. The kernel rejects it if its name or value is wrong, or its module is not loaded.',
   settings: [],
   remedy: ['Correct its name or value', thenApply(), '.'],
   find: onNodes(({ facts }) => {

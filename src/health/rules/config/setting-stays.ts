@@ -6,7 +6,7 @@ import type { With } from '../../needs.ts';
 
 /** A reboot creates all pods of the node anew, so it gives them a fault that only new pods have. */
 function warningAgainstReboot({ failedTests, whyNoDns }: With<'failedTests' | 'whyNoDns'>): string | undefined {
-  const why = 'the pods that run now may be the only ones that work';
+  const why = 'restarted pods may not work';
   if (failedTests.length > 0) return `Do not reboot before the pod test passes again: ${why}.`;
 
   return whyNoDns === undefined ? undefined : `Do not reboot before the cluster has DNS again: ${why}.`;
@@ -19,9 +19,9 @@ export const settingStays = defineRule({
   reads: ['observation'],
   uses: ['failedTests', 'whyNoDns'],
   normalDuring: ['run'],
-  title: 'The node keeps something of an earlier setting until it reboots',
-  why: 'The config has changed, but the kernel, a device or running pods remember the old value. Ichor has recorded that when it sent the edit.',
-  remedy: ['If that matters, ', conditional('ichor reboot NODE'), ' ends it.'],
+  title: 'A previous setting remains in effect until the node reboots',
+  why: 'The config has changed, but the kernel, a device or running pods still use the old value.',
+  remedy: ['To clear the old value, run ', conditional('ichor reboot NODE'), '.'],
   find: onNodes(({ facts }, cluster) => {
     const evidence = stayingTexts(aftereffectsIn(facts));
     return {

@@ -5,6 +5,6 @@ export const fieldUnknown: Rule = {
   component: 'workloads',
   title: 'An object has a field that its API version lacks',
   why: 'The field is misspelt or misplaced, was removed, or is newer than the installed CRD.',
-  remedy: 'Correct or remove the field that the message names, or update the CRD.',
+  remedy: 'Correct or remove the field in the message, or update the CRD.',
   texts: { other: ['field not declared in schema'] },
 };

@@ -4,7 +4,7 @@ export const fluxPathMissing: Rule = {
   id: 'flux-path-missing',
   component: 'workloads',
   title: "A Kustomization's path is not in its source",
-  why: 'The folder is misspelt, is not pushed to that branch, or is ignored.',
-  remedy: "Write `spec.path` from the repository's root, with forward slashes, and push the folder.",
+  why: 'The directory is misspelt, is not pushed to that branch, or is ignored.',
+  remedy: "Write `spec.path` from the repository's root, with forward slashes, and push the directory.",
   texts: { other: ['kustomization path not found'] },
 };

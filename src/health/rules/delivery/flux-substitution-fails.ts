@@ -4,8 +4,8 @@ export const fluxSubstitutionFails: Rule = {
   id: 'flux-substitution-fails',
   component: 'workloads',
   title: 'Flux cannot substitute the variables of a manifest',
-  why: 'The manifest has shell syntax that Flux takes for a variable, or a required variable is not set.',
-  remedy: 'Write `$$` for a dollar sign that must stay, or define the variable under `postBuild`.',
+  why: 'The manifest has shell syntax that Flux treats as a variable, or a required variable is not set.',
+  remedy: 'Write `$$` for a literal dollar sign, or define the variable under `postBuild`.',
   texts: {
     other: ['post build failed … variable substitution failed', 'envsubst error: variable substitution failed'],
   },

@@ -5,7 +5,7 @@ export const etcdBlocksUpgrade: Rule = {
   id: 'etcd-blocks-upgrade',
   component: 'etcd',
   title: 'An unhealthy etcd member blocks the upgrade',
-  why: 'Talos upgrades a control plane only while every member answers.',
-  remedy: [inspect('ichor doctor'), ' names the member and its fault. Repair or remove it first.'],
+  why: 'Talos upgrades a control plane only while every member is healthy.',
+  remedy: [inspect('ichor doctor'), ' shows which member is unhealthy. Repair or remove it first.'],
   texts: { other: ['all members must be healthy to perform an upgrade'] },
 };

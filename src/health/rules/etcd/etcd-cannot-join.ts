@@ -9,7 +9,7 @@ export const etcdCannotJoin: Rule = {
   quotesLogs: true,
   normalDuring: ['boot', 'run'],
   title: 'The control plane has not joined etcd',
-  why: 'A new control plane finds the members through the Kubernetes API at the endpoint, and etcd accepts no new member while an existing one is down.',
+  why: 'A new control plane finds the members through the Kubernetes API at the endpoint. etcd accepts no new member while an existing one is down.',
   remedy: 'Wait two minutes. Then check that the node can reach the endpoint, and ports 2379 and 2380 of the members.',
   texts: { talos: ['no controlplane endpoints discovered yet'] },
   find: onNodes(

@@ -5,6 +5,6 @@ export const etcdClocksDiffer: Rule = {
   component: 'time',
   title: "The clocks of etcd's members differ",
   why: 'A member has no time sync. A very slow link between the members can look the same.',
-  remedy: 'Let every control plane reach its `timeservers`.',
+  remedy: 'Check that every control plane can reach its `timeservers`.',
   texts: { other: ['the clock difference against peer'], assumed: ['prober found high clock drift'] },
 };

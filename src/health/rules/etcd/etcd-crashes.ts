@@ -9,9 +9,9 @@ export const etcdCrashes: Rule = {
   follows: ['disk', 'etcd-member'],
   reads: ['symptoms'],
   title: 'etcd keeps crashing',
-  why: 'The last line of its log usually names the reason.',
+  why: 'The last line of its log usually gives the reason.',
   settings: ETCD_ARGS,
-  remedy: [inspect('ichor logs NODE etcd'), ' shows its log. Correct a setting that it rejects.'],
+  remedy: [inspect('ichor logs NODE etcd'), ' shows its log. Correct any rejected setting.'],
   renews: 'etcd',
   find: onNodes((node) => crashLoopsOf(node, /^etcd$/)),
 };

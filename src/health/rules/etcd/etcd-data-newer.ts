@@ -8,9 +8,9 @@ export const etcdDataNewer: Rule = {
   reads: ['symptoms'],
   finalFor: () => ['etcd'],
   title: 'etcd is older than its data',
-  why: 'The node went back to an earlier Talos after all members had run the newer etcd. The data is unchanged.',
+  why: 'The node booted an earlier Talos after all members had run the newer etcd. The data is unchanged.',
   remedy: [
-    'Do not wipe the node, and boot the newer Talos again. After a rollback, ',
+    'Do not wipe the node. Boot the newer Talos again. After a rollback, ',
     conditional('ichor rollback NODE'),
     ' does that.',
   ],

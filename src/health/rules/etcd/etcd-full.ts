@@ -9,7 +9,7 @@ import { ETCD_QUOTA } from '../settings.ts';
 export const RAISE_QUOTA: Remedy = [
   'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`',
   thenApply(),
-  '. etcd must then restart on one control plane at a time. Or delete objects that you do not need, and ask the doctor again. In the output of ',
+  '. etcd must then restart on one control plane at a time. Or delete objects that you do not need, and run the doctor again. In the output of ',
   inspect('kubectl get --raw /metrics'),
   ', `apiserver_storage_objects` counts each kind.',
 ];

@@ -12,7 +12,7 @@ export const etcdLearnerStuck: Rule = {
   why: 'The learner is not catching up with the leader, so Talos cannot promote it. Up to three minutes is normal.',
   settings: [],
   remedy: [
-    "Check the node's disk, and port 2380 between the control planes. To start again: ",
+    "Check the node's disk, and port 2380 between the control planes. To start over, run ",
     conditional('ichor reset NODE'),
     ', then ',
     conditional('ichor apply'),

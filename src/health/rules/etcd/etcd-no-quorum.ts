@@ -12,11 +12,11 @@ export const etcdNoQuorum: Rule = {
   title: 'etcd has no quorum',
   why: 'Most of its members are down or cut off. Kubernetes and the VIP stop working, but existing pods keep running.',
   remedy: [
-    'Bring the other control planes back: etcd recovers by itself. If they are gone for good, ',
+    'Bring the other control planes back, and etcd recovers automatically. If they are permanently lost, ',
     conditional('ichor backup'),
-    ' saves what is left, and ',
+    ' saves the remaining data, and ',
     conditional('ichor restore FILE'),
-    ' starts etcd from it.',
+    ' restores it.',
   ],
   texts: { etcd: ['etcdserver: no leader'] },
   find: onCluster((evidence) => {

@@ -8,7 +8,7 @@ export const etcdNotBootstrapped: Rule = {
   follows: ['machine', 'time', 'images', 'etcd-member'],
   reads: ['observation'],
   title: 'etcd was not bootstrapped',
-  why: 'The control planes are configured and are waiting for a bootstrap, since Talos never starts a new etcd cluster by itself. A cluster whose only member was wiped looks the same.',
+  why: 'The control planes are waiting for a bootstrap, because Talos never starts a new etcd cluster automatically. A cluster whose only member was wiped looks the same.',
   settings: [],
   remedy: ['For a new cluster', thenApply(', run '), '. If the cluster had data, restore it from a backup instead.'],
   texts: { talos: ['etcd is waiting to join the cluster'] },

@@ -10,7 +10,7 @@ export const etcdOldData: Rule = {
   title: 'The control plane already has etcd data',
   why: 'The node was bootstrapped before, or was removed from etcd and kept its data.',
   remedy: [
-    'If the node is a running etcd member, nothing is wrong. Otherwise wipe that node alone: ',
+    'If the node is a running etcd member, nothing is wrong. Otherwise wipe only that node: ',
     conditional('ichor reset NODE EPHEMERAL --no-graceful'),
     '.',
   ],

@@ -8,8 +8,7 @@ export const etcdSlowDisk: Rule = {
   reads: ['logs'],
   title: 'The disk is too slow for etcd',
   why: 'etcd waits for every write to reach the disk. On a slow disk it loses its leader, and controllers lose their leases. If volumes are being restored, the slowdown is temporary.',
-  remedy:
-    'Put etcd on an SSD with power-loss protection, away from busy workloads and from snapshots of the hypervisor.',
+  remedy: 'Put etcd on an SSD with power-loss protection, away from busy workloads and from hypervisor snapshots.',
   texts: {
     etcd: ['slow fdatasync', 'leader is overloaded likely from slow disk', 'apply request took too long'],
     other: ['failed to send out heartbeat on time'],

@@ -9,7 +9,7 @@ export const containerdFails: Rule = {
   follows: ['disk'],
   reads: ['symptoms'],
   title: 'containerd does not start',
-  why: 'A fragment that was added to its config is invalid, or names a snapshotter or default runtime that is not available. Or its data on the disk is damaged.',
+  why: 'A config fragment is invalid, or specifies an unavailable snapshotter or default runtime. The data of containerd may also be damaged.',
   settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
   remedy: [
     `Remove the containerd config fragment from ${YOUR_PATCHES}`,

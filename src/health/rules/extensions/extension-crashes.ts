@@ -9,13 +9,13 @@ export const extensionCrashes: Rule = {
   follows: ['link', 'gateway', 'dns', 'extensions'],
   reads: ['symptoms'],
   title: 'An extension service keeps crashing',
-  why: 'The last line of its log usually names the reason.',
+  why: 'The last line of its log usually gives the reason.',
   settings: ['ExtensionServiceConfig'],
   remedy: [
     inspect('ichor services NODE'),
-    ' names the service, and ',
+    ' identifies the service, and ',
     inspect('ichor logs NODE SERVICE'),
-    ' shows its log. Correct a setting that it rejects.',
+    ' shows its log. Correct any rejected setting.',
   ],
   find: onNodes((node) => ({ ...crashLoopsOf(node, /^ext-/), renews: failingService(node, /^ext-/) })),
 };

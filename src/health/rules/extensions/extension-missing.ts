@@ -11,7 +11,7 @@ export const extensionMissing: Rule = {
   normalDuring: ['run'],
   title: 'The node lacks an extension that the cluster file lists',
   why: 'Extensions are part of the image, so only an upgrade installs them. A new config does not.',
-  remedy: ['Run ', cure('ichor apply'), ': it upgrades the node to the image with the extension.'],
+  remedy: ['Run ', cure('ichor apply'), ' to upgrade the node to the image with the extension.'],
   find: onNodes(
     ({ facts: { extensions }, name: node, wanted, isContainer }, { pending }) =>
       extensions !== undefined &&

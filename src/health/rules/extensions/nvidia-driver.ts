@@ -8,7 +8,7 @@ export const nvidiaDriver: Rule = {
   component: 'extensions',
   reads: ['logs'],
   title: 'The NVIDIA driver does not start',
-  why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
+  why: 'Its modules are not loaded, the driver and toolkit versions differ, or the card is too old for the open modules.',
   settings: KERNEL_MODULES,
   remedy: ['Use one NVIDIA entry under `hardware`, which sets modules and both extensions', thenApply(), '.'],
   texts: {

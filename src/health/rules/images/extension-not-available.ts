@@ -5,7 +5,7 @@ export const extensionNotAvailable: Rule = {
   id: 'extension-not-available',
   component: 'images',
   title: 'The Image Factory has no such extension or overlay for this Talos version',
-  why: 'Its name is misspelt or has changed, or it came with a later version.',
+  why: 'Its name is misspelt or has changed, or it needs a later version.',
   remedy: [inspect('ichor check'), ' suggests the correct name.'],
   texts: {
     other: [

@@ -7,7 +7,7 @@ export const imageDamaged: Rule = {
   title: "The node's copy of an image is damaged, or is for another CPU architecture",
   why: 'A power cut or a full disk can leave empty files in an unpacked image, and a reboot does not replace them. If the image has never run on such a machine, suspect its architecture, or a script without a `#!` line.',
   remedy: [
-    'If the image runs on similar nodes, have it pulled again. From Talos 1.13 on, run ',
+    'If the image runs on similar nodes, pull it again. From Talos 1.13 on, run ',
     conditional('ichor talosctl NODE -- image remove IMAGE'),
     ' (with `--namespace system` for the kubelet and etcd), then ',
     conditional('ichor reboot NODE'),

@@ -24,7 +24,7 @@ export const imageNotFound = defineRule({
     if (mirror !== undefined && pulls.evidence.length > 0)
       return {
         ...pulls,
-        message: 'A registry mirror is asked at the wrong path',
+        message: 'A registry mirror has the wrong path',
         evidence: [
           `the mirror ${mirror.url} for ${mirror.registry} has \`overridePath\`, but no \`/v2\` in its URL`,
           ...pulls.evidence,
@@ -37,7 +37,7 @@ export const imageNotFound = defineRule({
     if (pulls.isConfined !== true || pods.some((name) => name.startsWith('kube-system/'))) return pulls;
 
     const named = pods.length > 3 ? `${pods.slice(0, 2).join(', ')} and ${pods.length - 2} more` : pods.join(', ');
-    const remedy = `Correct the image of ${named} in the pod's manifest or chart; with GitOps, in Git. If its name and tag are right, a mirror may lack it.`;
+    const remedy = `Correct the image of ${named} in the pod's manifest or chart (in Git, if you use GitOps). If its name and tag are right, a mirror may lack it.`;
     return { ...pulls, settings: [], remedy };
   }),
 });

@@ -10,7 +10,7 @@ export const registryUnreachable = defineRule({
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
   uses: ['pods'],
-  title: 'The registry or its mirror does not answer',
+  title: 'The registry or its mirror is unreachable',
   why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
   settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],
   objects: { kinds: WORKLOAD_OBJECTS },

@@ -10,10 +10,10 @@ export const bootMediumAttached: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   severity: 'warning',
-  title: 'The boot medium is still attached',
-  why: 'If the firmware tries it before the disk, the node does not come back from a power cut: the Talos ISO halts on an installed machine. The reboot after an install skips the firmware, so it proves nothing.',
+  title: 'The boot media is still attached',
+  why: 'The Talos ISO halts on an installed machine. If the firmware boots it first, the node stays down after a power cut. The reboot after an install skips the firmware, which hides this problem.',
   remedy:
-    'Remove the USB drive or ISO; the node can keep running. To leave it attached, put the disk first in the boot order, and set `boot: { backup: usb }` (or `iso`).',
+    'Remove the USB drive or ISO. The node can keep running. To leave it attached, put the disk first in the boot order, and set `boot: { backup: usb }` (or `iso`).',
   find: onNodes(({ isContainer, wanted, facts: { disks = [], systemDisk } }) => {
     if (isContainer || wanted.keepsBootMedium === true || systemDisk == null) return false;
 
@@ -22,7 +22,8 @@ export const bootMediumAttached: Rule = {
       evidence: media.map(
         ({ devPath, model, isoLabel }) => `${devPath} (${model ?? 'unknown model'}) holds ${isoLabel ?? 'Ventoy'}`,
       ),
-      summary: (nodes) => `The boot medium is still attached to ${nodes}, and can halt the next cold boot`,
+      summary: (nodes) =>
+        `A bootable USB drive or ISO is still attached to ${nodes}, which can halt the next cold boot`,
     };
   }),
 };

@@ -12,9 +12,9 @@ export const bootedOlderTalos: Rule = {
   fails: 'status',
   normalDuring: ['run'],
   title: 'The node runs an older Talos than was installed',
-  why: 'A drive or boot server that comes before the disk starts its own Talos at each cold boot, whatever an upgrade has installed. An older Talos may be unable to read the config or the data of etcd.',
+  why: "A USB drive or boot server comes before the disk in the boot order, so each cold boot starts its Talos version. An older Talos may not read the config or etcd's data.",
   remedy: [
-    'Give the boot server the current cluster file (`git pull` there), write the drive again, or put the disk first in the boot order. Then run ',
+    "Update the boot server's cluster file (`git pull`), rewrite the drive, or put the disk first in the boot order. Then run ",
     cure('ichor apply'),
     '.',
   ],

@@ -9,7 +9,7 @@ export const installFails: Rule = {
   reads: ['observation'],
   quotesLogs: true,
   title: 'The install has failed',
-  why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
+  why: "The installer's last line gives the reason. Old LVM or RAID members keep a disk busy.",
   settings: [],
   remedy: [
     'Fix the error that the installer reports',

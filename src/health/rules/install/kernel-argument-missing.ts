@@ -11,12 +11,12 @@ export const kernelArgumentMissing: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The kernel lacks an argument that the cluster file lists',
-  why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot ignores `extraKernelArgs`. With GRUB, an older config must have them too, before the upgrade.',
+  why: 'Kernel arguments change only with an upgrade. They belong in the schematic, because systemd-boot ignores `extraKernelArgs`. With GRUB, an older config needs them too.',
   settings: [],
   remedy: [
     'Put the argument under `image.kernelArgs`',
     thenApply(),
-    '. If it is there already, add `--confirm install:NODE`, which installs the image again.',
+    '. If it is there already, add `--confirm install:NODE` to reinstall the image.',
   ],
   find: onNodes(
     ({ facts: { kernelArgs }, name: node, wanted, isContainer }, { pending }) =>

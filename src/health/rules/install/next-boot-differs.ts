@@ -10,9 +10,9 @@ export const nextBootDiffers: Rule = {
   reads: ['observation'],
   fails: 'status',
   title: 'The next boot starts another image',
-  why: 'An upgrade has made its image the default. The node has not rebooted yet, or the old image was chosen in the boot menu, which holds for one boot. A power cut starts the new image, even if that does not boot.',
+  why: 'An upgrade made the new image the default. The node has not rebooted yet, or somebody chose the old image in the boot menu. After a power cut, the node starts the new image, even if it is broken.',
   settings: [],
-  remedy: [`Keep an image that boots in ${THE_FILE}, and run `, cure('ichor apply'), '.'],
+  remedy: [`Specify a working image in ${THE_FILE}, and run `, cure('ichor apply'), '.'],
   find: onNodes(({ facts: { bootEntries, stage } }) => {
     if (bootEntries === undefined || bootEntries.next === bootEntries.booted) return false;
     // An upgrade or a rollback changes the default just before its reboot.

@@ -13,7 +13,7 @@ export const talosVersionDiffers = defineRule({
   uses: ['versionOwners'],
   normalDuring: ['run'],
   title: 'The Talos version differs from the cluster file',
-  why: 'A config never changes the version: only an upgrade does. If a node is older after its upgrade, it rolled back because its first boot failed, or it booted from the network or a USB drive.',
+  why: 'Only an upgrade changes the version. If the node was upgraded, it either rolled back after a failed boot, or booted from the network or a USB drive.',
   remedy: [
     'Run ',
     cure('ichor apply'),

@@ -8,9 +8,9 @@ export const upgradeTooFar: Rule = {
   title: 'The installer does not support this upgrade path',
   why: 'One Talos upgrade can span only a few minor versions.',
   remedy: [
-    `Set the target version in ${THE_FILE}: `,
+    `Set the target version in ${THE_FILE}. `,
     conditional('ichor apply'),
-    ' goes through the versions in between.',
+    ' installs each intermediate version.',
   ],
   texts: { talosctl: ['is too old to upgrade to Talos', 'is too new to downgrade to Talos'] },
 };

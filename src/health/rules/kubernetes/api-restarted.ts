@@ -11,8 +11,8 @@ export const apiRestarted = defineRule({
   uses: ['leaderless'],
   severity: 'warning',
   title: 'The API server has just restarted',
-  why: 'The kubelets reconnect, and the scheduler and the controller manager start again and elect a leader. Until then, nothing new is scheduled, and `kubectl exec` may fail.',
-  remedy: `Wait. That ends by itself within ${RECOVERY_MS / 60_000} minutes of the restart.`,
+  why: 'The kubelets are reconnecting, and the scheduler and controller manager are restarting. Until they finish, no pods are scheduled, and `kubectl exec` may fail.',
+  remedy: `Wait. The cluster recovers within ${RECOVERY_MS / 60_000} minutes of the restart.`,
   find: onCluster(({ nodes, at, leaderless }) => {
     const restarted = nodes.filter((node) => sinceApiRestart(node, at) !== undefined);
     const waiting = leaderless.map((name) => `${name} has no leader yet`);

@@ -9,11 +9,11 @@ export const apiServerCrashes: Rule = {
   follows: ['machine', 'peers', 'disk', 'etcd-member', 'etcd', 'control-plane'],
   reads: ['symptoms'],
   title: 'The API server keeps crashing',
-  why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
+  why: 'The API server needs etcd. If etcd is healthy, the last log line gives the reason.',
   settings: API_SERVER,
   remedy: [
     inspect('ichor logs NODE kube-apiserver'),
-    ' shows its log, even while the Kubernetes API is down. Correct a setting that it rejects.',
+    ' shows its log, even while the Kubernetes API is down. Correct any rejected setting.',
   ],
   renews: 'kube-apiserver',
   find: onNodes((node, evidence) => ({

@@ -25,7 +25,7 @@ export const apiServerDown: Rule = {
   ],
   reads: ['observation'],
   normalDuring: ['boot', 'run', 'restart'],
-  title: 'The API server does not answer',
+  title: 'The API server is unreachable',
   why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',
   settings: API_SERVER,
   remedy: [
@@ -42,9 +42,9 @@ export const apiServerDown: Rule = {
       ({ facts }) =>
         hasStuckKubelet(facts.notInEffect) && {
           message: 'The kubelet does not start the corrected API server',
-          evidence: ['The kubelet has reached no API server since it started, and so replaces no static pod.'],
+          evidence: ['The kubelet does not replace static pods until it has reached an API server.'],
           remedy: [
-            'Restart the kubelet, which stops no pod: ',
+            'Restart the kubelet (pods keep running): ',
             cure('ichor talosctl NODE -- service kubelet restart'),
             '.',
           ],
@@ -57,13 +57,13 @@ export const apiServerDown: Rule = {
         !evidence.isApiUp &&
         !evidence.nodes.some(({ facts }) => hasStuckKubelet(facts.notInEffect)) &&
         evidence.whyNoKubernetes !== undefined && {
-          message: 'The Kubernetes API does not answer',
+          message: 'The Kubernetes API is unreachable',
           mayPass: quotesTimeout(evidence.whyNoKubernetes),
           involves: namesOf(controlPlaneEvidence(evidence)),
           remedy: [
-            'Wait two minutes after a start. ',
+            'If the node has just started, wait two minutes. ',
             inspect('ichor logs CONTROL_PLANE kube-apiserver'),
-            ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer.',
+            " shows the API server's log. If the server is running, allow TCP port 6443 from this computer.",
           ],
           evidence: [`Kubernetes: ${evidence.whyNoKubernetes}`],
           ...adviceOnMissingPod(controlPlaneEvidence(evidence)),
@@ -91,7 +91,7 @@ function adviceOnMissingPod(nodes: readonly NodeEvidence[]): Pick<Rule, 'setting
   return {
     settings: [],
     remedy: [
-      `The kubelet of ${first.name} does not run the API server's pod. Wait two minutes after a start. `,
+      `The kubelet of ${first.name} does not run the API server's pod. If the node has just started, wait two minutes. `,
       inspect('ichor logs', first.name, 'kubelet'),
       ' shows why, such as a reservation that leaves too little CPU. If the config is right, run ',
       conditional('ichor talosctl', first.name, '--', 'service', 'kubelet', 'restart'),

@@ -16,7 +16,7 @@ export const checkFails: Rule = {
   reads: ['observation'],
   title: 'A health check fails',
   why: 'The doctor has no rule that identifies the cause.',
-  remedy: [inspect('ichor status --evidence'), ' shows what the check saw.'],
+  remedy: [inspect('ichor status --evidence'), ' shows the details.'],
   find: ({ conditions, nodes }) =>
     conditions
       .filter(({ state, isUnread }) => state === 'failed' && isUnread !== true)

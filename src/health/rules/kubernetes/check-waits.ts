@@ -15,7 +15,7 @@ export const checkWaits: Rule = {
   component: 'health',
   reads: ['observation'],
   title: 'A health check needs attention',
-  why: 'The cluster works, but something in it is not in the expected state.',
+  why: 'The cluster works, but a component is not in its expected state.',
   remedy: [inspect('ichor status --evidence'), ' shows the details.'],
   severity: 'warning',
   follows: ['machine', 'cni'],

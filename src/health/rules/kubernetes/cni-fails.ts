@@ -24,7 +24,7 @@ export const cniFails = defineRule({
   needs: ['pods'],
   normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
-  why: "The CNI's agent there is not ready, or its plugin fails, so new pods get no network. Existing pods may keep working.",
+  why: 'New pods get no network, because the CNI agent is not ready or its plugin fails. Existing pods may keep working.',
   objects: { kinds: POD_OBJECTS, of: 'cni' },
   remedy: remedyFor('NAMESPACE', 'POD'),
   texts: { containerd: ['failed to setup network for sandbox'] },

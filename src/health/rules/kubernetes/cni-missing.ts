@@ -11,7 +11,7 @@ export const cniMissing = defineRule({
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none`, Talos does not install a CNI.',
   objects: { kinds: ['DaemonSet'], of: 'cni' },
-  remedy: [conditional('ichor apply'), ' installs the CNI that `network.cni` names. With `none`, install your own.'],
+  remedy: [conditional('ichor apply'), ' installs the CNI set in `network.cni`. With `none`, install your own.'],
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
     ({ facts, config, isControlPlane }, { workloads }) =>

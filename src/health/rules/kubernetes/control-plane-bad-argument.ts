@@ -16,7 +16,7 @@ export const controlPlaneBadArgument: Rule = {
   remedy: [
     `Correct or remove the argument in ${THE_FILE}`,
     thenApply(),
-    '. That works while the Kubernetes API is down.',
+    '. This works even while the Kubernetes API is down.',
   ],
   texts: {
     apiserver: [

@@ -7,7 +7,7 @@ import { failingService } from '../../facts.ts';
 const CONTROLLERS = /^kube-(scheduler|controller-manager)/;
 
 const AFTER_HANDOVER = [
-  'It has lost the API server. If that has just restarted, wait five minutes. Otherwise correct what makes etcd or the API server slow: ',
+  'The component lost its connection to the API server. If the API server has just restarted, wait five minutes. Otherwise find out why it or etcd is slow. ',
   inspect('ichor logs NODE kube-apiserver'),
   ' shows its log.',
 ];
@@ -24,7 +24,7 @@ export const controllerCrashes: Rule = {
     inspect('ichor logs NODE kube-scheduler'),
     ' and ',
     inspect('ichor logs NODE kube-controller-manager'),
-    ' show their logs. Correct a setting that they reject.',
+    ' show their logs. Correct any rejected setting.',
   ],
   find: onNodes((node) => {
     const found = crashLoopsOf(node, CONTROLLERS);

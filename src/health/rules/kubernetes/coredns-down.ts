@@ -25,11 +25,11 @@ export const corednsDown = defineRule({
   uses: ['pods', 'unreadyWorkloads'],
   normalDuring: ['boot', 'run'],
   title: 'No CoreDNS pod is ready',
-  why: 'Pods cannot resolve any name, not even those of services.',
+  why: 'Pods cannot resolve any name, including Service names.',
   objects: { kinds: ['Deployment'], of: 'coredns' },
   remedy: [
     inspect('kubectl -n kube-system describe deployment coredns'),
-    ' shows why. Correct what it names, and run ',
+    ' shows why. Fix the cause, and run ',
     conditional('kubectl -n kube-system rollout restart deployment coredns'),
     '.',
   ],

@@ -10,7 +10,7 @@ export const dnsOnDeadNode = defineRule({
   reads: ['observation', 'system-workloads'],
   needs: ['dnsPlacement'],
   title: 'All DNS pods are on a node that is down',
-  why: 'Pods resolve no names until Kubernetes replaces the DNS pods, which it does after about five minutes.',
+  why: 'Pods cannot resolve names until Kubernetes replaces the DNS pods, after about five minutes.',
   remedy: 'Delete the pods. Their replacements start on other nodes at once.',
   find: onCluster(({ dnsPlacement, nodes }) => {
     if (dnsPlacement === undefined) return false;
@@ -22,7 +22,7 @@ export const dnsOnDeadNode = defineRule({
     // Without `--wait=false`, kubectl waits until the dead node confirms that the pods have stopped.
     const command = cure('kubectl -n', namespace, 'delete', 'pod', ...pods.map(({ name }) => name), '--wait=false');
     return {
-      summary: () => 'All DNS pods are on a node that is down, so pods resolve no names.',
+      summary: () => 'All DNS pods are on a node that is down, so pods cannot resolve names.',
       evidence: pods.map(({ name, node }) => `pod ${name} is on ${node}`),
       remedy: ['To move them now, run ', command, '.'],
     };

@@ -10,7 +10,7 @@ export const dnsOnOneNode = defineRule({
   needs: ['dnsPlacement'],
   severity: 'warning',
   title: 'All DNS pods run on one node',
-  why: 'If that node fails, pods resolve no names for about five minutes. Kubernetes does not move running pods to a node that comes later.',
+  why: 'If that node fails, DNS is down for about five minutes. Kubernetes does not move running pods to nodes that join later.',
   remedy: 'Delete one of the pods. Its replacement starts on another node.',
   find: onCluster(({ dnsPlacement: placement, run }) => {
     const pod = placement && podToMove(placement);
@@ -19,7 +19,7 @@ export const dnsOnOneNode = defineRule({
     if (placement === undefined || pod === undefined || run !== undefined) return false;
 
     return {
-      summary: () => `All DNS pods run on ${pod.node}, so DNS would fail with that node.`,
+      summary: () => `All DNS pods run on ${pod.node}, so DNS fails if that node goes down.`,
       evidence: placement.pods.map(({ name, node }) => `pod ${name} runs on ${node}`),
       remedy: [
         'Run ',

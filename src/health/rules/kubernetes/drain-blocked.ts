@@ -13,9 +13,9 @@ export const drainBlocked = defineRule({
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
   why: 'A drain waits until another replica is ready. With a single replica it waits forever.',
   remedy: [
-    'Scale the workload up, or relax its budget. ',
+    'Scale the workload up, or relax its PodDisruptionBudget. ',
     inspect('ichor reboot NODE --dry-run'),
-    ' shows which budgets block the drain.',
+    ' shows which ones block the drain.',
   ],
   texts: { apiserver: ["Cannot evict pod as it would violate the pod's disruption budget"] },
   find: onCluster(

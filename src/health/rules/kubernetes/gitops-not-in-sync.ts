@@ -14,7 +14,7 @@ export const gitopsNotInSync: Rule = {
   component: 'workloads',
   reads: ['observation'],
   title: TITLE,
-  why: 'An object of Argo CD or Flux reports an error, or has not finished in 30 minutes. Until that is fixed, changes in Git do not reach it.',
+  why: 'An Argo CD or Flux object reports an error, or has not finished in 30 minutes. Changes in Git are not applied to it meanwhile.',
   remedy: [
     inspect('ichor status --evidence'),
     ' lists every object with its reason. Correct the first one in Git, and push.',
@@ -73,7 +73,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
           line,
           remedy: [
             cure('kubectl', ...terminateArguments(namespace, name)),
-            ' ends that sync, so that Argo CD can sync the newest revision. With a negative `retry.limit`, it never ends by itself. If the newest revision has the same fault, push the correction first.',
+            ' ends that sync, so that Argo CD can sync the newest revision. With a negative `retry.limit`, the sync retries forever. If the newest revision has the same fault, push the correction first.',
           ],
         };
 
@@ -84,7 +84,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
         line,
         remedy: [
           inspect('kubectl -n', namespace, 'describe', `${resource}/${name}`),
-          ' shows its conditions and events. Correct what they name, or revert the commit that broke it, and push.',
+          ' shows its conditions and events. Correct the reported error, or revert the commit that broke it, and push.',
         ],
       };
     });

@@ -9,9 +9,9 @@ export const kubeletCrashes: Rule = {
   follows: ['disk', 'runtime', 'kubelet'],
   reads: ['symptoms'],
   title: 'The kubelet keeps crashing',
-  why: 'The last line of its log usually names the reason.',
+  why: 'The last line of its log usually gives the reason.',
   settings: KUBELET,
-  remedy: [inspect('ichor logs NODE kubelet'), ' shows its log. Correct a setting that it rejects.'],
+  remedy: [inspect('ichor logs NODE kubelet'), ' shows its log. Correct any rejected setting.'],
   renews: 'kubelet',
   find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && crashLoopsOf(node, /^kubelet$/)),
 };

@@ -11,10 +11,10 @@ export const kubeletWithoutAddress: Rule = {
   component: 'kubelet',
   follows: ['link'],
   reads: ['logs'],
-  title: 'Talos finds no address for the kubelet, and does not start it',
-  why: "None of the node's addresses is in `nodeIP.validSubnets`. Talos also leaves out the addresses in the pod and Service subnets.",
+  title: 'The kubelet cannot start without a node IP',
+  why: "None of the node's addresses is in `nodeIP.validSubnets`. Talos also excludes addresses in the pod and Service subnets.",
   settings: NODE_IP,
-  remedy: ["Make the subnets fit one of the node's addresses", thenApply(), '.'],
+  remedy: ["Change the subnets to include one of the node's addresses", thenApply(), '.'],
   texts: { talos: ['no suitable node IP found'] },
   find: onNodes((node, { at }, matches) => {
     const line = node.logs?.['controller-runtime']?.findLast(({ text }) => matches(text));

@@ -11,7 +11,7 @@ export const kubeletsDiffer = defineRule({
   normalDuring: ['run'],
   title: 'The kubelets run different versions',
   why: 'An upgrade of Kubernetes is under way, or was interrupted.',
-  remedy: ['Run ', cure('ichor apply'), ': it resumes where the upgrade stopped.'],
+  remedy: ['Run ', cure('ichor apply'), ' to resume the upgrade.'],
   texts: { talosctl: ['config version mismatch'] },
   find: onCluster(({ nodeObjects: nodes, kubernetesUpgrade }) => {
     const versions = [...new Set(nodes.map(({ kubeletVersion }) => kubeletVersion))].filter(Boolean);

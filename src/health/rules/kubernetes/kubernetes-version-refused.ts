@@ -7,6 +7,6 @@ export const kubernetesVersionRefused: Rule = {
   component: 'node',
   title: 'Talos or Kubernetes does not support this upgrade path',
   why: 'Kubernetes upgrades one minor version at a time, and each Talos release supports only some Kubernetes versions.',
-  remedy: [`Set the target versions in ${THE_FILE}: `, inspect('ichor plan'), ' shows the steps in between.'],
+  remedy: [`Set the target versions in ${THE_FILE}. `, inspect('ichor plan'), ' shows the steps in between.'],
   texts: { talos: ['to be used with Talos'], talosctl: ['unsupported upgrade path'] },
 };

@@ -29,7 +29,7 @@ export const nodeNotReady: Rule = {
   why: 'Its kubelet reports a problem, or cannot reach the API server.',
   remedy: [
     inspect('ichor logs NODE kubelet'),
-    ' shows the kubelet log. If it names no cause, run ',
+    ' shows the kubelet log. If it shows no cause, run ',
     conditional('ichor talosctl NODE -- service kubelet restart'),
     ', which keeps the pods running. If that does not help, run ',
     conditional('ichor reboot NODE'),

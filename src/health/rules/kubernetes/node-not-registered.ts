@@ -29,7 +29,7 @@ export const nodeNotRegistered: Rule = {
   quotesLogs: true,
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
-  why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',
+  why: 'The kubelet cannot reach the endpoint, its token is rejected, or its Node was deleted.',
   settings: [
     'machine.kubelet.skipNodeRegistration',
     'KubeNodeConfig.skipNodeRegistration',
@@ -45,7 +45,7 @@ export const nodeNotRegistered: Rule = {
   find: onNodes(
     (node) =>
       node.facts.kubernetesNode === null && {
-        evidence: ['the API server answers, but does not list the Node', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
+        evidence: ['the API server does not list the Node', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
         ...(logOf(node, 'kubelet').some((line) => NODE_DELETED.test(line)) && { normalDuring: ['run'] }),
       },
   ),

@@ -17,7 +17,7 @@ export const podUnschedulable = defineRule({
   needs: ['pods', 'nodeObjects'],
   normalDuring: ['run'],
   title: 'A pod cannot be scheduled on any node',
-  why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
+  why: 'Typical reasons are taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
   settings: [],
   objects: { kinds: WORKLOAD_OBJECTS },
   remedy: [
@@ -48,7 +48,7 @@ function withMissingNode({ selectedNode }: TroubledPod, { nodeObjects }: With<'n
 
   return {
     message: `A pod selects the Node ${selectedNode}, which does not exist`,
-    remedy: `If the machine ${selectedNode} still runs, restart its kubelet, which then registers the Node again. If it is gone for good, correct the \`nodeSelector\` or the affinity of the pod.`,
+    remedy: `If the machine ${selectedNode} still runs, restart its kubelet, which then registers the Node again. If it is permanently lost, correct the \`nodeSelector\` or the affinity of the pod.`,
   };
 }
 
@@ -60,7 +60,7 @@ function withCause({ evidence }: Detection): Partial<Detection> {
       remedy: [
         'The pod waits for a volume. ',
         inspect('kubectl describe pvc -A'),
-        ' shows why. Install a provisioner, such as the feature `local-path`, or correct the `storageClassName` of the claim.',
+        ' shows why. Install a provisioner, such as the feature `local-path`, or correct the `storageClassName` of the PVC.',
       ],
     };
 

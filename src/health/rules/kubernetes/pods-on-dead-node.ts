@@ -15,8 +15,8 @@ export const podsOnDeadNode = defineRule({
   needs: ['heldPods'],
   uses: ['localClaims'],
   normalDuring: ['run'],
-  title: 'A node that is down holds pods with volumes',
-  why: "Kubernetes cannot know that they have stopped. So it replaces no pod of a StatefulSet, and keeps the node's volumes attached.",
+  title: 'Pods with volumes are stuck on a node that is down',
+  why: "Kubernetes cannot confirm that the pods have stopped. It does not replace StatefulSet pods or detach the node's volumes.",
   remedy: remedyFor('NODE'),
   texts: { assumed: ['Multi-Attach error'] },
   find: (evidence) =>
@@ -24,7 +24,7 @@ export const podsOnDeadNode = defineRule({
       node: nodeNamed(evidence, node),
       evidence: pods.map(({ name }) => `pod ${name}`),
       summary: (nodes) =>
-        `Kubernetes moves no pod of a StatefulSet, and no volume, off ${nodes}: ${withMore(pods[0].name, pods.length)}`,
+        `StatefulSet pods and pods with volumes are stuck on ${nodes}: ${withMore(pods[0].name, pods.length)}`,
       remedy: remedyFor(node),
     })),
 });
@@ -36,7 +36,7 @@ function movablePods({ heldPods, localClaims }: With<'heldPods' | 'localClaims'>
 
 function remedyFor(node: string): Remedy {
   return [
-    'Make sure that the machine is off: if it still runs, two pods write to one volume and corrupt it. Only then run ',
+    'First make sure that the machine is off, or two pods may write to one volume and corrupt it. Then run ',
     conditional('kubectl taint node', node, `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
     '. The pods then start elsewhere, unless their volume is local. When the machine is back, run ',
     conditional('kubectl taint node', node, `${OUT_OF_SERVICE}-`),

@@ -3,7 +3,7 @@ import { cure, type Remedy } from '../../remedy.ts';
 import { defineRule, type Detection } from '../../rule.ts';
 
 const NO_UNINSTALL = 'Do not uninstall either with Helm, which would delete the ConfigMaps and Secrets that both use.';
-const REMEDY = `Keep the one that Git installs. If \`redis.server\` or \`repo.server\` in the ConfigMap argocd-cmd-params-cm names a Service of the other, correct that and restart the pods. Once the pods from Git are ready, delete only the Deployments and StatefulSets of the other. ${NO_UNINSTALL}`;
+const REMEDY = `Keep the one that Git installs. If \`redis.server\` or \`repo.server\` in the ConfigMap argocd-cmd-params-cm points to the other one, correct it and restart the pods. Once the pods from Git are ready, delete only the Deployments and StatefulSets of the other. ${NO_UNINSTALL}`;
 
 export const secondArgocd = defineRule({
   id: 'second-argocd',
@@ -37,6 +37,6 @@ function remedyFor({ namespace, leftover }: SecondArgoCd): Remedy {
     `. The ConfigMaps, CRDs and Applications stay. ${NO_UNINSTALL}`,
     releaseInGit === undefined
       ? ''
-      : ` So that a rebuild installs only one, name the release ${releaseInGit} in \`gitops.argocd.release\` or in the bootstrap chain, with the same name overrides as in Git.`,
+      : ` To make a rebuild install only one, set the release name to ${releaseInGit} in \`gitops.argocd.release\` or in the bootstrap chain, with the same name overrides as in Git.`,
   ];
 }

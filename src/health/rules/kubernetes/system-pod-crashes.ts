@@ -30,7 +30,7 @@ export const systemPodCrashes = defineRule({
   reads: ['pods'],
   needs: ['pods'],
   title: 'A system pod keeps crashing',
-  why: 'The end of its log usually names the reason.',
+  why: 'The end of its log usually gives the reason.',
   objects: { kinds: POD_OBJECTS },
   remedy: remedyFor('NAMESPACE', 'POD'),
   find: onPodsWith(remedyFor, (pod) =>

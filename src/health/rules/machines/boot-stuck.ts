@@ -8,11 +8,11 @@ export const bootStuck: Rule = {
   reads: ['observation'],
   quotesLogs: true,
   title: 'The boot stops before the kubelet starts',
-  why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',
+  why: 'A task of the boot sequence has failed or hangs. Often a file in `machine.files` cannot be written.',
   settings: ['machine.files', 'machine.disks'],
   remedy: [
     inspect('ichor logs NODE machined'),
-    ' names the task. Remove its cause, and run ',
+    ' shows the task. Fix the cause, and run ',
     conditional('ichor reboot NODE'),
     '.',
   ],

@@ -7,8 +7,8 @@ export const bundleShared: Rule = {
   reads: ['observation'],
   fails: 'status',
   title: 'The secrets bundle belongs to another cluster',
-  why: 'A cluster runs with these secrets, and none of its control planes is in the cluster file. Usually its directory was copied.',
-  remedy: ['A cluster that has run keeps the bundle. Give the new one its own.'],
+  why: 'A running cluster uses these secrets, but none of its control planes is in the cluster file. Usually its directory was copied.',
+  remedy: ['Keep the bundle for the existing cluster, and generate another for the new one.'],
   find: (evidence, matches) =>
     inFindings('bundle-shared')(evidence, matches).map((one) => ({
       ...one,

@@ -10,7 +10,7 @@ export const clockWrong: Rule = {
   why: 'The machine with the wrong clock rejects certificates as expired or not yet valid.',
   settings: TIME,
   remedy:
-    "Check this computer's clock. Then let the node reach its `timeservers` on UDP port 123 (for NTS also TCP port 4460), and check its CMOS battery.",
+    "Check this computer's clock. Then check that the node reaches its `timeservers` on UDP port 123 (for NTS also TCP port 4460), and check its CMOS battery.",
   texts: { talos: ['current time … is before'] },
   find: onNodes(
     ({ now }, { at }) =>

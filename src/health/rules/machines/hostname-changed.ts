@@ -10,10 +10,10 @@ export const hostnameChanged = defineRule({
   component: 'kubelet',
   reads: ['observation', 'system-workloads'],
   needs: ['nodeObjects'],
-  title: 'The node runs under another hostname than the cluster file gives it',
-  why: 'Its kubelet registers a second Node under that name. The first Node becomes NotReady, and its pods with it.',
+  title: "The node's hostname differs from the cluster file",
+  why: 'Its kubelet registers a second Node under that name. The original Node and its pods become NotReady.',
   settings: [],
-  remedy: [conditional('ichor apply'), ' renames the node back once you consent to that.'],
+  remedy: [conditional('ichor apply'), ' restores the name after you confirm.'],
   find: onNodes(({ name, facts }, { nodeObjects }) => {
     const change = facts.config?.differences.find(HOSTNAME.is);
     const [running, wanted] = [change?.from, change?.to].map((hostname) => hostname?.split('.')[0]);
@@ -27,7 +27,7 @@ export const hostnameChanged = defineRule({
       summary: (nodes) => `${nodes} runs under the hostname ${running}, so its Node ${wanted} is not Ready`,
       message: `The node's hostname was changed to ${running}`,
       evidence: [
-        `its config has the hostname ${running}, and the file says ${wanted}`,
+        `its config has the hostname ${running}, but the cluster file specifies ${wanted}`,
         `the Node ${wanted} is not Ready`,
       ],
       involves: [running],

@@ -8,7 +8,7 @@ export const inMaintenance: Rule = {
   reads: ['observation'],
   quotesLogs: true,
   title: 'The node is in maintenance mode',
-  why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
+  why: 'The node has no machine config. It is new, was reset, or started from boot media. Only its console shows its logs.',
   settings: [],
   remedy: ['Run ', cure('ichor apply'), ' to send the machine config.'],
   texts: { talos: ['entering maintenance service'] },
@@ -21,7 +21,7 @@ export const inMaintenance: Rule = {
           summary: (nodes, isPlural) =>
             `${nodes} ${isPlural ? 'are' : 'is'} in maintenance mode, without a machine config`,
           evidence: [
-            `${reached.address} answers without a config${facts.talos === undefined ? '' : `, with Talos ${facts.talos}`}`,
+            `${reached.address} runs Talos${facts.talos === undefined ? '' : ` ${facts.talos}`} without a config`,
           ],
         },
     ),

@@ -16,7 +16,7 @@ export const kernelRepeatsError: Rule = {
   reads: ['logs'],
   normalDuring: ['boot'],
   title: 'The kernel keeps logging an error',
-  why: 'The doctor has no rule for this message. A failing cable, memory module or driver often shows this way first.',
+  why: 'The doctor has no rule for this message. It is often the first sign of a failing cable, memory module or driver.',
   remedy: [
     inspect('ichor talosctl NODE -- dmesg'),
     ' shows the lines around it. ',

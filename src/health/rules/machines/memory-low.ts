@@ -18,7 +18,7 @@ export const memoryLow: Rule = {
   severity: 'warning',
   reads: ['node-state'],
   title: 'The node has almost no free memory',
-  why: 'The kubelet evicts pods, and then processes are killed. A VM with ballooning loses memory that Talos counts on.',
+  why: 'The kubelet evicts pods, and then processes are killed. A VM with ballooning loses memory that Talos expects to have.',
   remedy: 'Give the node more memory, or move workloads away. Switch ballooning off for a VM.',
   texts: { talos: ['memory size is less than recommended'] },
   find(evidence, matches) {

@@ -6,21 +6,25 @@ import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { failedDials } from '../../messages/failed-dials.ts';
 import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
-import { THE_FILE } from '../../file-terms.ts';
+import { RUNBOOK_LEAD, THE_FILE } from '../../file-terms.ts';
 import type { RuleEvidence } from '../../needs.ts';
 
-const CHECKS = ['Check power, cable and console: ', inspect('ichor runbook NODE'), '.'];
+const CHECKS = [
+  `Check the machine's power, network cable and console${RUNBOOK_LEAD}`,
+  inspect('ichor runbook NODE'),
+  '.',
+];
 
 const USUAL: Remedy = [
   ...CHECKS,
-  ` To replace a dead machine, put the new one's identity in ${THE_FILE}`,
+  ` To replace a dead machine, put the new one's MAC address and disk in ${THE_FILE}`,
   thenApply(' and run '),
   '.',
 ];
 
 const WITHOUT_FILE: Remedy = [
   ...CHECKS,
-  ' If the machine is gone for good, run ',
+  ' If the machine is permanently lost, run ',
   conditional('ichor remove NODE'),
   '.',
 ];
@@ -29,16 +33,16 @@ const WITH_ONLY_ETCD: Remedy = [
   ...CHECKS,
   ' If an upgrade does not boot, choose the previous image in the boot menu. If its disk is lost, run ',
   conditional('ichor restore FILE'),
-  ': `ichor apply` would create an empty cluster.',
+  ', because `ichor apply` would create an empty cluster.',
 ];
 
 const WITHOUT_QUORUM: Remedy = [
   ...CHECKS,
-  ' Only if most control planes are gone for good, run ',
+  ' Run ',
   conditional('ichor backup'),
   ' and ',
   conditional('ichor restore FILE'),
-  '.',
+  ' only if most control planes are permanently lost.',
 ];
 
 export const nodeDown: Rule = {
@@ -47,7 +51,7 @@ export const nodeDown: Rule = {
   follows: ['machine'],
   reads: ['observation'],
   title: 'The node is unreachable',
-  why: 'The machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
+  why: 'The machine may be off, disconnected, stuck before Talos starts, or booted from its USB drive or ISO. Its address may have changed, or a firewall may block TCP port 50000.',
   settings: [],
   remedy: USUAL,
   texts: { other: failedDials(50_000) },

@@ -5,7 +5,7 @@ import { isStarting } from '../../../observe/facts/node-state.ts';
 
 /** A firewall spares open connections, so a closed port shows first when a member boots. */
 const BEHIND_FIREWALL = [
-  'Its etcd runs but is not serving, and a control plane has an ingress firewall. ',
+  'etcd is running but not serving, and a control plane has an ingress firewall. ',
   inspect('ichor doctor'),
   ' tests whether port 2380 is blocked. If it is not, wait a few minutes.',
 ];

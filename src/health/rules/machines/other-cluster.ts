@@ -9,7 +9,7 @@ export const otherCluster: Rule = {
   component: 'machine',
   reads: ['observation'],
   title: 'The machine belongs to another cluster',
-  why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
+  why: 'Its certificate is not signed by the Talos CA of this bundle. The bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
   settings: [],
   remedy: [`${FOREIGN_CERTIFICATE} After either`, thenApply(', run '), '.'],
   texts: { talos: ['certificate signed by unknown authority'] },

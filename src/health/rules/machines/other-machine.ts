@@ -8,7 +8,7 @@ export const otherMachine: Rule = {
   component: 'machine',
   reads: ['observation'],
   title: "Another machine has the node's address",
-  why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
+  why: 'Its MAC, UUID or serial number differs from the cluster file. The address is used twice, or the file has a typo.',
   settings: [],
   remedy: [
     inspect('ichor discover'),

@@ -8,7 +8,7 @@ export const powerUnknown: Rule = {
   component: 'machine',
   reads: ['observation'],
   title: 'Ichor cannot tell whether the node is powered on',
-  why: 'Its BMC or smart plug does not answer, or controls another machine.',
+  why: 'Its BMC or smart plug is unreachable, or controls another machine.',
   remedy: ['Run ', inspect('ichor power status NODE'), '.'],
   severity: 'warning',
   find: onAnyNode((node) => {

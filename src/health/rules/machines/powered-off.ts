@@ -8,7 +8,7 @@ export const poweredOff: Rule = {
   component: 'machine',
   reads: ['observation'],
   title: 'The node is powered off',
-  why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
+  why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, because it may be off on purpose.',
   remedy: ['Run ', cure('ichor power on NODE'), '.'],
   find: onAnyNode((node, evidence) => {
     const power = powerOf(node);

@@ -12,7 +12,7 @@ const REMEDY = `${WAIT} A worker must reach port 50001 of a control plane. If th
 
 /** Kubernetes keeps a Node Ready for 50 seconds after its machine has stopped. */
 const WITHOUT_CERTIFICATE =
-  "The Node is Ready. If the machine has just restarted, look again in a minute. Otherwise it must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
+  "The Node is Ready. If the machine has just restarted, check again in a minute. Otherwise it must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
 
 const START_OVER = `If its disk has a Talos that you no longer need, wipe it, which destroys that cluster. ${WIPE_OLD_TALOS}`;
 
@@ -36,7 +36,7 @@ function harmlessRemedy({ nodes, nodeObjects }: With<'nodeObjects'>): string {
 
   return silent.some(({ isControlPlane }) => !isControlPlane)
     ? REMEDY
-    : `${WAIT} If the port stays closed, check the node's power and console: another host may answer at its address.`;
+    : `${WAIT} If the port stays closed, check the node's power and console. Another host may be using its address.`;
 }
 
 export const talosApiClosed = defineRule({
@@ -46,7 +46,7 @@ export const talosApiClosed = defineRule({
   reads: ['observation'],
   uses: ['nodeObjects'],
   title: 'The machine is up, but its Talos API is not listening',
-  why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. A machine that is still booting looks the same, and so does one that has booted the Talos ISO again and halted.',
+  why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. The machine may also still be booting, or have halted after booting the Talos ISO again.',
   remedy: REMEDY,
   find: onAnyNode(
     (node, evidence) =>

@@ -3,14 +3,14 @@ import { onAnyNode } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
 
 const REMEDY =
-  'A node that has just started needs a minute. If this persists, read its console: Talos may hang, or something else may listen there. A reboot often fixes it.';
+  'A node that has just started needs a minute. If this persists, check its console. Talos may be hung, or another program may use the port. A reboot often fixes it.';
 
 export const talosApiUnusable: Rule = {
   id: 'talos-api-unusable',
   component: 'machine',
   reads: ['observation'],
-  title: 'The machine answers, but no Talos API session can be opened',
-  why: 'The clocks of the node and of this computer are too far apart for the certificates, the node is overloaded, or another program has the port.',
+  title: 'The machine is reachable, but its Talos API does not work',
+  why: "The node's clock differs too much from this computer's, the node is overloaded, or another program uses the port.",
   remedy: REMEDY,
   find: onAnyNode(
     (node, evidence) =>

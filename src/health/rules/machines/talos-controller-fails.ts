@@ -22,12 +22,12 @@ export const talosControllerFails: Rule = {
   quotesLogs: true,
   severity: 'warning',
   title: 'A Talos controller keeps failing',
-  why: 'Talos starts it again and again. Until it succeeds, what it manages may not follow the config.',
+  why: 'Talos keeps restarting the controller. Until it succeeds, its resources may not match the config.',
   settings: [],
   remedy: [
-    `If the error names a setting, correct it in ${THE_FILE}`,
+    `If the error mentions a setting, correct it in ${THE_FILE}`,
     thenApply(),
-    '. If that setting is right or gone, run ',
+    '. If that setting is correct or already removed, run ',
     conditional('ichor reboot NODE'),
     '. ',
     inspect('ichor logs NODE controller-runtime'),
@@ -48,10 +48,10 @@ function detectionOf(controller: FailingController, { name: node }: NodeEvidence
   return {
     node,
     subject: name,
-    message: `Talos' ${name} keeps failing`,
+    message: `Talos's ${name} keeps failing`,
     evidence: [failureText(controller)],
     // The count would make the line differ at every look.
-    summary: (nodes) => `${nodes}: Talos' ${name} keeps failing: ${error}`,
+    summary: (nodes) => `${nodes}: Talos's ${name} keeps failing: ${error}`,
     normalDuring: waitsForOthers(controller) ? ['boot', 'run', 'restart'] : ['boot'],
     ...(settings !== undefined && { ...OWN_FAULT, severity: 'error', settings }),
   };

@@ -11,7 +11,7 @@ export const timeNotSynced: Rule = {
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
   title: "The node's time is not in sync",
-  why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server is asked over NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
+  why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server uses NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
   settings: TIME,
   remedy: ['Set `network.timeservers` to servers that the node can reach by plain NTP', thenApply(), '.'],
   texts: { talos: ['time is not in sync yet', 'time query error', 'Waiting for … time sync'] },

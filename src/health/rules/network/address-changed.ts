@@ -11,25 +11,25 @@ export const addressChanged: Rule = {
   component: 'link',
   reads: ['observation', 'node-state'],
   normalDuring: ['run'],
-  title: "The node's config has another address than the cluster file",
+  title: "The node's address differs from the cluster file",
   why: 'The address was changed on the node, and the cluster still looks for the node at the old one.',
   settings: [],
-  remedy: [conditional('ichor apply'), ' moves the node back once you consent to that.'],
+  remedy: [conditional('ichor apply'), ' restores the address after you confirm.'],
   find: onNodes((node, evidence) => {
     const stale = staleAddressLines(node, evidence);
     if (stale.length === 0 || node.reached.kind !== 'secure') return false;
 
-    const where = `at ${node.reached.address}, and the file says ${node.wanted.address}`;
+    const where = `at ${node.reached.address} instead of ${node.wanted.address}`;
     return {
       subject: node.name,
       summary: (nodes) => `${nodes} runs ${where}; ${stale.join(', and ')}`,
       evidence: [`it runs ${where}`, ...stale],
       remedy: [
         node.isControlPlane
-          ? 'Wait until etcd has the new address, which takes about three minutes: no node is moved while a member is unhealthy. Then run '
+          ? 'Wait until etcd has the new address, which takes about three minutes. Ichor changes no address while a member is unhealthy. Then run '
           : 'Run ',
         { ...conditional('ichor apply'), confirm: [`move:${node.name}`] },
-        ', which moves the node back. To keep the new address, write it into the cluster file instead.',
+        ' to restore the old address. To keep the new address, write it into the cluster file instead.',
       ],
     };
   }),

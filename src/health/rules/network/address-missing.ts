@@ -12,7 +12,7 @@ export const addressMissing: Rule = {
   reads: ['node-state'],
   fails: 'run',
   title: 'The node does not have the address that the cluster file specifies',
-  why: 'Its config is for a link that is down or missing, or was never applied. Or the DHCP server has leased it another address than the reserved one.',
+  why: 'Its config is for a link that is down or missing, or was never applied. The DHCP server may also have ignored the reservation.',
   settings: [],
   remedy: [inspect('ichor plan'), ' shows the difference, and ', conditional('ichor apply'), ' changes the address.'],
   find: onNodes((node, evidence) => {
@@ -46,7 +46,7 @@ export const addressMissing: Rule = {
             ],
           }
         : { normalDuring: ['run'] }),
-      evidence: [`the file says ${address}; the node has ${ipsOf(node).join(', ')}`],
+      evidence: [`it should have ${address}, but has ${ipsOf(node).join(', ')}`],
     };
   }),
 };

@@ -10,7 +10,7 @@ export const addressOverlap: Rule = {
   why: 'Talos treats such addresses as pod or Service addresses, and leaves them out of certificates and of the Node.',
   settings: ifQuoted(...linkSettings('addresses')),
   remedy:
-    'Give the node an address outside both ranges. Or change `network.pods` and `network.services`, for which a running cluster must be rebuilt.',
+    'Give the node an address outside both ranges. Or change `network.pods` and `network.services`, which requires rebuilding a running cluster.',
   texts: { talos: ['CIDR addresses overlap'], other: ['Waiting for etcd spec'] },
   find: inDiagnostics('address-overlap'),
 };

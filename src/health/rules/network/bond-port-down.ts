@@ -8,7 +8,7 @@ export const bondPortDown: Rule = {
   reads: ['node-state'],
   normalDuring: ['boot', 'run'],
   title: 'A port of a bond has no link',
-  why: 'The bond hides that until its last port fails too.',
+  why: 'The bond keeps working until its last port fails too.',
   remedy: 'Check the cable and the switch port.',
   find: onNodes(({ bondPortsDown = [] }) => ({ evidence: bondPortsDown })),
 };

@@ -6,7 +6,7 @@ import { NAME_SERVERS } from '../settings.ts';
 const SOURCES: Readonly<Record<string, string>> = {
   configuration: 'the machine config',
   operator: 'DHCP',
-  default: "Talos' defaults",
+  default: "Talos's defaults",
 };
 
 export const dnsFails: Rule = {
@@ -15,11 +15,11 @@ export const dnsFails: Rule = {
   follows: ['link', 'gateway'],
   reads: ['node-state'],
   fails: 'status',
-  title: 'No name server answers the node',
+  title: 'The node cannot reach any name server',
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods cannot resolve external names either.",
   settings: NAME_SERVERS,
   remedy: [
-    'Let the node reach its name servers on port 53, or set other `network.nameservers`',
+    'Check that the node reaches its name servers on port 53, or set other `network.nameservers`',
     thenApply(' and run '),
     '.',
   ],

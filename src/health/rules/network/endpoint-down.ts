@@ -19,18 +19,18 @@ const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | '
     remedy:
       "Check that the endpoint's address leads to this cluster, and that a load balancer passes TCP through instead of terminating TLS.",
   },
-  answer: { message: 'The endpoint answers with an error' },
+  answer: { message: 'The endpoint returns an error' },
 };
 
 export const endpointDown: Rule = {
   id: 'endpoint-down',
   component: 'endpoint',
   reads: ['observation'],
-  title: 'The endpoint does not answer',
+  title: 'The endpoint is unreachable',
   why: 'An API server is ready, but clients and joining nodes cannot reach it at the address in `endpoint`.',
   settings: FIREWALL,
   remedy:
-    'Check which machine answers at that address: a load balancer must forward to the control planes, and no other machine may have the VIP.',
+    'Check which machine has that address. A load balancer must forward to the control planes, and no other machine may have the VIP.',
   follows: ['machine', 'link', 'etcd', 'control-plane', 'api', 'endpoint'],
   normalDuring: ['boot', 'run', 'restart'],
   find: onCluster((evidence) => {

@@ -7,9 +7,9 @@ export const kubespanFormerPeer: Rule = {
   component: 'peers',
   follows: ['machine', 'link'],
   reads: ['node-state'],
-  title: "KubeSpan routes to a node's former identity",
+  title: "KubeSpan routes to a node's previous identity",
   why: 'The node was wiped without a reset, so discovery lists it twice. Its addresses are still routed to the old entry.',
-  remedy: 'Wait: the discovery service forgets the old entry at most 30 minutes after the wipe.',
+  remedy: 'Wait. The discovery service drops the old entry at most 30 minutes after the wipe.',
   fails: 'status',
   find: (evidence) =>
     blameNodes(
@@ -21,6 +21,6 @@ export const kubespanFormerPeer: Rule = {
           )
           .map(({ name }) => ({ from, to: nodeNamed(evidence, name) })),
       ),
-      ({ from, to }) => `${from} still routes traffic to the former identity of ${to}`,
+      ({ from, to }) => `${from} still routes traffic to the previous identity of ${to}`,
     ),
 };

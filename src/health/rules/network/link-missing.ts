@@ -8,7 +8,7 @@ export const linkMissing: Rule = {
   id: 'link-missing',
   component: 'link',
   reads: ['node-state'],
-  title: 'The config names a network link that the node does not have',
+  title: 'The config refers to a network link that the node does not have',
   why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',
   settings: linkSettings('addresses'),
   remedy: [`Select the link by \`mac\` in ${THE_FILE}`, thenApply(), '.'],

@@ -8,7 +8,7 @@ export const nameNotInCertificate: Rule = {
   component: 'endpoint',
   reads: ['logs'],
   title: "The API's certificate lacks the name that the client connects to",
-  why: "The name or address was added after the certificate's names were set.",
+  why: "The name or address was added after the certificate's SANs were configured.",
   settings: ['cluster.apiServer.certSANs', 'KubeAPIServerConfig.certExtraSANs'],
   remedy: [`Add the name to \`certSANs\` in ${THE_FILE}`, thenApply(), '. No reboot is needed.'],
   texts: { talos: ['certificate is valid for …, not'] },

@@ -13,9 +13,9 @@ export const portBlocked: Rule = {
   follows: ['link'],
   reads: ['connections', 'node-state'],
   title: 'Nodes cannot connect to a port of another node',
-  why: 'The node is up, and packets to this port are dropped: by its ingress firewall, by a firewall between the nodes, or by port isolation on the switch.',
+  why: 'The node is up, but its ingress firewall, a firewall between the nodes, or port isolation on the switch drops packets to this port.',
   settings: FIREWALL,
-  remedy: `Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of ${THE_FILE}.`,
+  remedy: `Allow the port between the nodes in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of ${THE_FILE}.`,
   texts: { other: ['dial tcp …:2380: i/o timeout'] },
   find: onNodes((node, evidence) => {
     const blocked = blockedInboundPorts(node, evidence);

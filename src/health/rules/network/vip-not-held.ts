@@ -6,7 +6,7 @@ import { VIP } from '../settings.ts';
 import type { RuleEvidence } from '../../needs.ts';
 
 const NOT_APPLIED = [
-  'No running config has the VIP: ',
+  'No running config has the VIP. ',
   conditional('ichor apply'),
   ' sets it up. If you use kube-vip, check its pods.',
 ];
@@ -29,7 +29,7 @@ export const vipNotHeld: Rule = {
       vipHolders(evidence).length === 0 && {
         ...(isConfigured(evidence) ? { mayPass: true, fails: 'run' } : { remedy: NOT_APPLIED }),
         involves: namesOf(controlPlaneEvidence(evidence)),
-        evidence: [`no node that answers has the address ${evidence.vip}`],
+        evidence: [`no reachable node has the address ${evidence.vip}`],
       },
   ),
 };

@@ -48,7 +48,7 @@ export const apiAdvertisedWrongly = defineRule({
  */
 function restartOf(nodes: readonly NodeEvidence[]): Remedy {
   return [
-    'No config sets that address. An API server keeps the address that its node had when it started, so restart it: run ',
+    'No config sets that address. An API server keeps the address that its node had at startup. To restart it, run ',
     ...nodes.flatMap(({ name, facts }, index) => [
       ...(index === 0 ? [] : [', and once it is back, ']),
       conditional(

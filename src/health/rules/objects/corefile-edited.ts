@@ -15,8 +15,8 @@ export const corefileEdited = defineRule({
   needs: ['corefileEdit'],
   severity: 'warning',
   isOfObject: true,
-  title: "Talos' Corefile was edited by hand",
-  why: 'CoreDNS stays Ready with a Corefile that answers wrongly, so only a lookup from a pod shows a mistake.',
+  title: "Talos's Corefile was edited by hand",
+  why: 'CoreDNS stays Ready even if it returns wrong answers. Only a lookup from a pod reveals a mistake.',
   objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: [inspect('ichor doctor --probe'), ' tests the lookups. If they fail, correct the Corefile with ', EDIT, '.'],
   find: onCluster(({ corefileEdit: edit }) => {

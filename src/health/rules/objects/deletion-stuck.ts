@@ -16,7 +16,7 @@ export const deletionStuck = defineRule({
   title: 'A deleted object is stuck in Terminating',
   why: 'The object stays Terminating until its content is deleted, and until a controller has removed each of its finalizers.',
   remedy:
-    'Bring back the controller that owns the finalizer. Remove a finalizer by hand only if that software is gone for good.',
+    'Bring back the controller that owns the finalizer. Remove a finalizer by hand only if that software was permanently removed.',
   find: (evidence) =>
     evidence.deletions
       .filter(({ overdueMs }) => overdueMs > OVERDUE_MS)

@@ -21,8 +21,8 @@ export const dnsForwardFails = defineRule({
   reads: ['objects'],
   needs: ['podLogs'],
   normalDuring: ['boot'],
-  title: 'CoreDNS forwards to a resolver that does not answer',
-  why: "Pods cannot resolve the names that go there. It is not one of the nodes' name servers, so the nodes notice nothing.",
+  title: 'CoreDNS forwards to an unreachable resolver',
+  why: 'Pods cannot resolve the forwarded names. The nodes use other name servers, so they are not affected.',
   objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: [
     'Bring that resolver back, or correct `forward` with ',

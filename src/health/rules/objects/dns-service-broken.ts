@@ -17,7 +17,7 @@ export const dnsServiceBroken = defineRule({
   remedy: [
     'Run ',
     conditional('kubectl -n kube-system edit service kube-dns'),
-    ". Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
+    ". Talos's default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
   ],
   find: onCluster((evidence) => {
     const name = dnsServiceName(evidence);

@@ -11,7 +11,7 @@ export const kubeletUnreachable = defineRule({
   reads: ['objects'],
   needs: ['kubeletErrors'],
   normalDuring: ['boot', 'run', 'restart'],
-  title: 'The API server cannot call the kubelet',
+  title: 'The API server cannot reach the kubelet',
   why: "`kubectl logs`, `exec` and `port-forward` fail for the node's pods, although its Node is Ready.",
   settings: [
     ...FIREWALL,

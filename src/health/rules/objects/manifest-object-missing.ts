@@ -12,7 +12,7 @@ export const manifestObjectMissing = defineRule({
   needs: ['missingObjects', 'networkAgents', 'workloads', 'ciliumReplacesKubeProxy'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
-  title: "An object of Talos' own manifests is missing",
+  title: 'An object from the Talos manifests is missing',
   why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate deleted objects.',
   objects: { kinds: [] },
   remedy: [

@@ -16,7 +16,7 @@ export const networkPoliciesIgnored = defineRule({
   remedy: [
     'On Talos 1.13 or later, add the patch `cluster: { network: { cni: { name: flannel, flannel: { kubeNetworkPoliciesEnabled: true } } } }`, and run ',
     { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
-    '. The policies then block what they do not allow, so review them first.',
+    '. Review the policies first, because they then block all traffic they do not allow.',
   ],
   find: onCluster(({ ignoredPolicies: policies }) => {
     const named = policies.slice(0, MAX_NAMED).map((name) => `flannel ignores NetworkPolicy ${name}`);

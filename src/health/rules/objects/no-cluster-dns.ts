@@ -12,7 +12,7 @@ export const noClusterDns = defineRule({
   fails: 'status',
   normalDuring: ['boot', 'run'],
   title: 'The cluster has no working DNS',
-  why: 'Pods cannot resolve any name, not even those of Services.',
+  why: 'Pods cannot resolve any name, including Service names.',
   objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },
   remedy: [
     `If the kubelet's \`clusterDNS\` is wrong, correct it. If CoreDNS is off in ${THE_FILE}, turn it on or install your own DNS server`,

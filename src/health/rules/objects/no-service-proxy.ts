@@ -14,7 +14,7 @@ export const noServiceProxy = defineRule({
   needs: ['networkAgents', 'workloads', 'ciliumReplacesKubeProxy'],
   fails: 'status',
   normalDuring: ['boot', 'run'],
-  title: 'Nothing routes the traffic of Services',
+  title: 'The cluster has no Service proxy',
   why: 'Without kube-proxy or a CNI that replaces it, new Services get no traffic. Older ones work until their pods move or a node reboots.',
   settings: SWITCHES,
   remedy: [

@@ -14,11 +14,11 @@ export const permissionMissing = defineRule({
   why: 'A ClusterRole or its binding was changed or deleted. The component may keep running on stale data, but fails at its next start.',
   objects: { kinds: ['ClusterRole', 'ClusterRoleBinding'] },
   remedy: [
-    'If the role or binding is one of Talos and was deleted, ',
+    'If a Talos role or binding was deleted, ',
     conditional('ichor apply'),
     ' restores it. If it was changed, ',
     inspect('ichor talosctl CONTROL_PLANE -- get manifests -o yaml'),
-    " shows the original. An API server restores Kubernetes' default roles when it restarts.",
+    ' shows the original. An API server restores the default Kubernetes roles when it restarts.',
   ],
   find: onCluster(({ denials, missingObjects }) => ({
     evidence: denials,

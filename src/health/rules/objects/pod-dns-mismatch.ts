@@ -12,7 +12,7 @@ export const podDnsMismatch = defineRule({
   needs: ['services', 'ownDns'],
   uses: ['workloads', 'dnsZones'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
-  why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
+  why: 'The kubelet writes a name server and a domain into each new pod. Service names resolve only if CoreDNS serves that domain at that address.',
   settings: [
     'machine.kubelet.clusterDNS',
     'KubeletConfig.clusterDNS',
@@ -48,7 +48,7 @@ export const podDnsMismatch = defineRule({
     if (address !== undefined && !isServed)
       return {
         remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it`, thenApply(), '.'],
-        evidence: [`pods ask ${podDns.servers.join(', ')}, and ${name.replace('kube-system/', '')} has ${address}`],
+        evidence: [`pods query ${podDns.servers.join(', ')}, but ${name.replace('kube-system/', '')} has ${address}`],
       };
 
     return (

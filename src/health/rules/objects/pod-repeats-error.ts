@@ -64,7 +64,7 @@ function remedyFor(title: string, isStatic: boolean): Remedy {
   const [namespace = '', pod = ''] = title.split('/');
   return [
     inspect('kubectl -n', namespace, 'logs', pod),
-    ' shows the lines around it. Correct what it names, or undo the last change to the pod. Otherwise start it anew with ',
+    ' shows the lines around it. Fix the reported error, or undo the last change to the pod. Otherwise restart it with ',
     isStatic ? conditional('ichor reboot NODE') : conditional('kubectl -n', namespace, 'delete', 'pod', pod),
     '.',
   ];

@@ -36,7 +36,7 @@ export const podStuck = defineRule({
   needs: ['pods'],
   normalDuring: ['boot', 'run'],
   title: 'A pod does not start, or a system pod does not become ready',
-  why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
+  why: 'The pod is missing something like a volume, ConfigMap or sandbox, or its readiness probe fails.',
   objects: { kinds: POD_OBJECTS },
   remedy: remedyFor('NAMESPACE', 'POD'),
   find: onPodsWith(remedyFor, (pod) => {
@@ -56,7 +56,7 @@ export const podStuck = defineRule({
 function remedyFor(namespace: string, pod: string): Remedy {
   return [
     inspect('kubectl -n', namespace, 'describe', 'pod', pod),
-    " shows the pod's events. Create or correct the Secret, ConfigMap or volume that they name. If a controller owns the pod, ",
+    " shows the pod's events. Create or correct the Secret, ConfigMap or volume that they mention. If a controller owns the pod, ",
     conditional('kubectl -n', namespace, 'delete', 'pod', pod),
     ' starts a new one.',
   ];

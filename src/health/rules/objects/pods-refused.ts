@@ -13,7 +13,7 @@ export const podsRefused = defineRule({
   normalDuring: ['boot', 'run'],
   title: "The API server rejects a workload's pods",
   why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Existing pods keep running, but cannot be replaced.',
-  remedy: 'Change or delete the object that the message names, or make the workload comply.',
+  remedy: 'Change or delete the object in the message, or make the workload comply.',
   texts: {
     apiserver: [
       'exceeded quota',

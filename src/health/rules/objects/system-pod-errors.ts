@@ -37,7 +37,7 @@ export const systemPodErrors = defineRule({
   why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel. So does an API server without its OIDC issuer.",
   objects: { kinds: POD_OBJECTS },
   remedy:
-    "The log line names what fails. Undo recent changes to the pod's ConfigMap and arguments. If there were none, delete the pod, and its controller starts a new one.",
+    "The log line shows the error. Undo recent changes to the pod's ConfigMap and arguments. If there were none, delete the pod, and its controller starts a new one.",
   texts: { apiserver: [OIDC_FAILURE] },
   find: combineFinders(inNetworkPods, inApiServers),
 });

@@ -21,9 +21,9 @@ export const systemPodUnauthorized: Rule = {
   why: 'The issuer or the key of service account tokens has changed. The pods stay ready but see no changes, so new Services and pods are unreachable.',
   settings: [...apiServerArgs('service-account-issuer', 'api-audiences'), 'KubeServiceAccountConfig.issuer.issuerURL'],
   remedy: [
-    'New pods get valid tokens: run ',
+    'To get pods with valid tokens, run ',
     conditional('kubectl -n kube-system rollout restart daemonsets,deployments'),
-    '. Also restart your own pods that use the Kubernetes API. If Services still fail, reboot the nodes: kube-proxy can keep its broken rules.',
+    '. Also restart your own pods that use the Kubernetes API. If Services still fail, reboot the nodes, because kube-proxy can keep its broken rules.',
   ],
   find: onNodes(({ refusedPods = [], now }, evidence) => ({
     evidence: refusedPods.flatMap(({ pod, lines }) => {

@@ -12,7 +12,7 @@ export const webhookDown = defineRule({
   uses: ['refusals', 'endedRefusals'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
-  title: 'An admission webhook does not answer',
+  title: 'An admission webhook is unreachable',
   why: 'Its `failurePolicy` is Fail, so the API server refuses every request that the webhook matches.',
   remedy:
     "Restore the webhook's pods, or correct its address and `caBundle`. If its software was removed, delete the webhook configuration with kubectl.",
@@ -31,10 +31,9 @@ export const webhookDown = defineRule({
     if (down.length + failures.length === 0)
       return {
         severity: 'warning',
-        message: 'A webhook that refused pods is gone, and Kubernetes has yet to try again',
+        message: 'The webhook that rejected pods is gone, but Kubernetes has not retried yet',
         evidence: ended.map(({ object, message }) => `${object}: ${refusalText(message)}`),
-        remedy:
-          'Wait: the pause between tries grows to 17 minutes at most. A rollout restart of the workload ends it at once.',
+        remedy: 'Kubernetes retries within 17 minutes. To retry now, restart the workload with a rollout restart.',
       };
 
     return {

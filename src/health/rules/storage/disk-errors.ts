@@ -17,12 +17,12 @@ export const diskErrors: Rule = {
   component: 'disk',
   reads: ['symptoms'],
   title: 'A disk or its file system has had errors in this boot',
-  why: 'The disk, its cable, its controller or its power fails. A wipe does not repair that, and erases what can still be read.',
+  why: 'The disk, its cable, its controller or its power supply is failing. A wipe does not repair that, and erases the remaining data.',
   remedy: [
     inspect('ichor talosctl NODE -- dmesg'),
-    ' shows all lines. Copy the data that you need, and wipe nothing yet. Check the cable and the seat of the disk. ',
+    ' shows all lines. Copy the data that you need, and wipe nothing yet. Check the cable, and reseat the disk. ',
     conditional('ichor reboot NODE --reboot-mode powercycle'),
-    ' resets it, and mounts its volumes again. If the errors return, replace the disk.',
+    ' resets the disk and remounts its volumes. If the errors return, replace the disk.',
   ],
   texts: {
     assumed: [

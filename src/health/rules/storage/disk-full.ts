@@ -29,7 +29,12 @@ export const diskFull: Rule = {
     ...kubeletConfig('imageGCHighThresholdPercent', 'imageGCLowThresholdPercent', 'evictionHard', 'evictionSoft'),
     ...kubeletArgs('eviction-hard'),
   ],
-  remedy: [inspect('ichor doctor'), ' shows the largest folders. If unused images fill it, ', ...CLEAR_IMAGES, ENLARGE],
+  remedy: [
+    inspect('ichor doctor'),
+    ' shows the largest directories. If unused images fill it, ',
+    ...CLEAR_IMAGES,
+    ENLARGE,
+  ],
   texts: { kubelet: ['DiskPressure', 'no space left on device'] },
   find: onNodes((node, { podImage }) => {
     const { facts, largestFolders = [] } = node;
@@ -68,7 +73,7 @@ function remedyFor(path: string, nodeObject: string, image?: string): Remedy {
   if (path === IMAGES) return [...look, ' To remove unused images, ', ...CLEAR_IMAGES, ENLARGE];
   if (path === '/var/lib/etcd') return ['Shrink the database with ', conditional('ichor etcd defrag'), '.', ENLARGE];
   if (/^\/var\/(log$|mnt\/|lib\/(kubelet|longhorn)$)/.test(path))
-    return [...look, ' Make the pod that writes there keep less, or delete claims that you no longer need.', ENLARGE];
+    return [...look, ' Make the pod that writes there store less, or delete PVCs that you no longer need.', ENLARGE];
 
   return [
     ...look,

@@ -10,9 +10,9 @@ export const longhornDiskBroken = defineRule({
   needs: ['storage'],
   normalDuring: ['boot'],
   title: 'Longhorn cannot use a disk',
-  why: 'The disk was wiped or replaced, or is not mounted. Longhorn remembers its old UUID, and never takes an empty disk in its place by itself.',
+  why: 'The disk was wiped or replaced, or is not mounted. Longhorn remembers its old UUID, and does not automatically accept an empty replacement.',
   remedy: [
-    'If the disk is only unmounted, mount it, and delete nothing. Otherwise remove it in Longhorn and add it again: ',
+    'If the disk is only unmounted, mount it, and delete nothing. Otherwise remove it in Longhorn and add it again. ',
     inspect('ichor doctor'),
     ' prints the commands, unless they would delete a last replica.',
   ],

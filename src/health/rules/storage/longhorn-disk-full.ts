@@ -10,8 +10,8 @@ export const longhornDiskFull = defineRule({
   needs: ['storage'],
   fails: 'status',
   title: 'Longhorn has no room on a disk',
-  why: 'Its free space is below the minimum, or all of it is promised to replicas. It is an error if no disk is left for a new volume or a rebuild.',
-  remedy: 'Delete snapshots or volumes that you no longer need, or enlarge the disk, or add one.',
+  why: 'Its free space is below the minimum, or all of it is reserved for replicas. This is an error if no disk has room for a new volume or a rebuild.',
+  remedy: 'Delete snapshots or volumes that you no longer need, enlarge the disk, or add another.',
   texts: { other: ['is not schedulable for more replica'] },
   find: onCluster(({ storage }) => {
     const ready = (storage.longhorn?.disks ?? []).filter(({ notReady }) => notReady === undefined);

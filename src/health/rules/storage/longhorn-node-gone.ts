@@ -9,10 +9,10 @@ export const longhornNodeGone = defineRule({
   reads: ['system-workloads'],
   needs: ['storage'],
   normalDuring: ['run'],
-  title: 'Longhorn keeps a node that was removed',
+  title: 'Longhorn still lists a removed node',
   why: 'Longhorn keeps its own Node while that allows scheduling or has a replica.',
   remedy: [
-    'Disable its scheduling in Longhorn, and delete its replicas: ',
+    'Disable its scheduling in Longhorn, and delete its replicas. ',
     inspect('ichor doctor'),
     ' prints the commands, unless they would delete a last replica.',
   ],

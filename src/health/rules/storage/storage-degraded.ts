@@ -1,7 +1,7 @@
 import { defineRule } from '../../rule.ts';
 import { byStorage, curesOfKind, remedyOf } from '../storage-health.ts';
 
-const WAIT = 'Bring back or replace any node or disk that is missing, and let it recover.';
+const WAIT = 'Bring back or replace any node or disk that is missing, and wait for recovery.';
 
 export const storageDegraded = defineRule({
   id: 'storage-degraded',
@@ -11,7 +11,7 @@ export const storageDegraded = defineRule({
   needs: ['storage'],
   normalDuring: ['run'],
   title: 'Replicated storage cannot lose another node',
-  why: 'Longhorn, Ceph or CloudNativePG lacks a copy, is recovering, is nearly full, or does not report its health. No run takes a node down meanwhile.',
+  why: 'Longhorn, Ceph or CloudNativePG lacks a copy, is recovering, is nearly full, or does not report its health. Ichor takes no node down meanwhile.',
   remedy: WAIT,
   texts: { assumed: ['PG_DEGRADED', 'Degraded data redundancy'] },
   find(evidence) {
@@ -24,8 +24,8 @@ export const storageDegraded = defineRule({
       longhorn:
         count === undefined
           ? WAIT
-          : ['Volumes want more replicas than Longhorn has nodes. ', remedyOf(count.steps)].flat(),
-      ceph: `${WAIT} Add an OSD if one is nearly full, and unset a flag that maintenance has left.`,
+          : ['Volumes request more replicas than Longhorn has nodes. ', remedyOf(count.steps)].flat(),
+      ceph: `${WAIT} Add an OSD if one is nearly full, and unset any leftover maintenance flag.`,
       cnpg: WAIT,
     });
   },

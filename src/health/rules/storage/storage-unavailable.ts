@@ -5,7 +5,7 @@ import type { With } from '../../needs.ts';
 
 const ADVICE = {
   longhorn:
-    'Bring back a node or disk that has a replica, and delete none. If none is left, replace the volume from a backup.',
+    'Bring back a node or disk that has a replica. Do not delete any replica. If none is left, replace the volume from a backup.',
   ceph: 'If Ceph is full, add an OSD or delete data. If daemons are down, bring back their nodes and disks.',
   cnpg: 'Bring back the node or volume of an instance, or restore the database from its backup.',
 };
@@ -23,7 +23,7 @@ export const storageUnavailable = defineRule({
   needs: ['storage'],
   fails: 'status',
   title: 'Replicated storage is unavailable or full',
-  why: 'Longhorn, Ceph or CloudNativePG reports an error, or data that pods cannot read or write. No run takes a node down meanwhile.',
+  why: 'Longhorn, Ceph or CloudNativePG reports an error, or data that pods cannot read or write. Ichor takes no node down meanwhile.',
   remedy: 'If it is full, add a disk or delete data. Otherwise bring back its nodes and disks, and delete no replica.',
   texts: { assumed: ['OSD_FULL', 'full osd(s)', 'PG_AVAILABILITY'] },
   find(evidence) {

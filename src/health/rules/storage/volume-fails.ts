@@ -9,7 +9,7 @@ export const volumeFails: Rule = {
   follows: ['disk'],
   reads: ['observation'],
   title: 'A volume has failed',
-  why: "Talos' message names the reason.",
+  why: 'The message from Talos gives the reason.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: `Check the disk, and the volume's size and selector in ${THE_FILE}.`,
   texts: { talos: ['multiple disks matched … for disk volume'] },

@@ -8,7 +8,7 @@ export const volumeLocked: Rule = {
   component: 'disk',
   reads: ['observation'],
   title: 'An encrypted volume is locked',
-  why: 'Talos has no key that unlocks it: the KMS does not answer, the key has changed, or unlocking timed out.',
+  why: 'Talos has no key that unlocks it. The KMS is unreachable, the key has changed, or unlocking timed out.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: LOCKED_VOLUME.remedy,
   texts: { talos: [LOCKED_VOLUME.text] },

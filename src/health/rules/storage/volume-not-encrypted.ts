@@ -16,7 +16,7 @@ export const volumeNotEncrypted: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   fails: 'status',
-  title: 'A volume is not encrypted, although the cluster file says so',
+  title: 'A volume is not encrypted, although the cluster file requires it',
   why: 'Talos encrypts a volume only when it creates it.',
   remedy: [inspect('ichor plan'), ' shows how to recreate the volume, and what that erases.'],
   find(evidence, matches) {

@@ -8,7 +8,7 @@ export const volumeTypePending: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   title: "The next boot hides a volume's data",
-  why: "The node's config has another type for the volume, and Talos moves no data.",
-  remedy: [inspect('ichor plan'), ' names the claims, and shows how to keep the data.'],
+  why: "The node's config changes the volume's type, and Talos does not move the data.",
+  remedy: [inspect('ichor plan'), ' lists the PVCs, and shows how to keep their data.'],
   find: inFindings('volume-type-pending'),
 };

@@ -12,7 +12,7 @@ export const volumeWithoutRoom: Rule = {
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor plan'),
-    ' names old data that is in the way, with the consent that erases it. Otherwise make the volumes of that disk smaller, or use another disk.',
+    ' shows any old data in the way, and how to erase it. Otherwise make the volumes of that disk smaller, or use another disk.',
   ],
   texts: { talos: ['have not enough space'] },
   find(evidence, matches) {

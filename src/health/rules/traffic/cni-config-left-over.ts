@@ -9,7 +9,7 @@ export const cniConfigLeftOver = defineRule({
   reads: ['connections', 'pods'],
   needs: ['networkAgents'],
   uses: ['pods'],
-  title: 'The config of another CNI hides that of the running one',
+  title: 'A leftover CNI config overrides the running CNI',
   why: 'containerd uses the first file in /etc/cni/net.d. A removed CNI leaves its file there, so new pods get no network.',
   settings: [{ quoted: 'machine.files' }],
   remedy: remedyFor('NAME', '/etc/cni/net.d/FILE'),
@@ -40,6 +40,6 @@ function remedyFor(nodeObject: string, path: string, image?: string): Remedy {
   return [
     'Delete the leftover with ',
     removeHostFile(nodeObject, path, image),
-    '. The waiting pods then start by themselves.',
+    '. The waiting pods then start automatically.',
   ];
 }

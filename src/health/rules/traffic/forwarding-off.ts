@@ -15,7 +15,7 @@ export const forwardingOff = defineRule({
   settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),
   remedy: ['Remove the setting from the sysctls', thenApply(), '.'],
   withoutSetting: [
-    'No config sets it, so a privileged pod has. Stop that pod, and run ',
+    'No config sets it, so a privileged pod must have changed it. Stop that pod, and run ',
     conditional('ichor reboot NODE'),
     '.',
   ],

@@ -7,7 +7,7 @@ export const podDnsFails: Rule = {
   component: 'lookups',
   follows: ['link', 'peers', 'manifests', 'permissions', 'cni', 'pod-traffic', 'workloads', 'services'],
   reads: ['probe'],
-  title: 'Pods cannot resolve names of Services',
+  title: 'Pods cannot resolve Service names',
   why: "Their queries do not reach CoreDNS, or CoreDNS does not know the cluster's names.",
   settings: FIREWALL,
   objects: { kinds: [...POD_OBJECTS, 'Service'], of: 'coredns' },

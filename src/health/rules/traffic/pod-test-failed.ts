@@ -11,9 +11,9 @@ export const podTestFailed = defineRule({
   needs: ['failedTests'],
   fails: 'status',
   normalDuring: ['run'],
-  title: 'The pod test after a change has failed',
+  title: 'The pod test failed after a change',
   why: 'Pods that were started before the change may still work, so the other checks can pass. No test has passed since.',
-  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
+  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A passing test clears this.'],
   find: onCluster(({ failedTests: failed, probe, sources }) => {
     // The rules of a fresh test know more.
     if (probe !== undefined || failed.length === 0) return false;
@@ -22,7 +22,7 @@ export const podTestFailed = defineRule({
     const isDoctor = sources.includes('logs');
     const suspects = failed[0]?.suspects;
     const undo = [
-      `It began with the change of ${suspects}. Undo that in the file, and run `,
+      `The failure began when ${suspects} changed. Undo that edit in the cluster file, and run `,
       conditional('ichor apply'),
       '.',
     ];

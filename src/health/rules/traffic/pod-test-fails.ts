@@ -11,8 +11,8 @@ export const podTestFails = defineRule({
   needs: ['olderFailedTests'],
   severity: 'warning',
   title: 'The last pod test has failed',
-  why: 'It had also failed before the last change, or the doctor or the first test of the CNI has found it. No health check sees such a fault, and no test has passed since.',
-  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
+  why: 'The test failed before the last change, in the doctor, or after the CNI was installed. It has not passed since, and no health check detects this.',
+  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A passing test clears this.'],
   find: onCluster(({ olderFailedTests, probe }) => {
     const failed = faultsText(olderFailedTests);
 

@@ -11,7 +11,7 @@ export const podTrafficFails = defineRule({
   reads: ['probe'],
   uses: ['networkAgents'],
   title: 'Pods cannot reach each other',
-  why: "Something drops the CNI's traffic: a firewall on the node or between the nodes, a cluster-wide network policy, or a broken tunnel.",
+  why: "A firewall, a cluster-wide network policy or a broken tunnel drops the CNI's traffic.",
   settings: FIREWALL,
   objects: { kinds: POD_OBJECTS, of: 'cni' },
   remedy: "Allow the CNI's traffic between the nodes, and restart its agent on NODE.",

@@ -8,7 +8,7 @@ export const podsNotManaged: Rule = {
   follows: ['link', 'peers', 'kubelet', 'control-plane', 'api', 'permissions', 'controllers', 'node'],
   reads: ['probe'],
   title: 'A new pod is not scheduled, or its log cannot be read',
-  why: 'No scheduler takes pods of `default-scheduler`, or the API server cannot call the kubelet.',
+  why: 'No scheduler has the profile `default-scheduler`, or the API server cannot reach the kubelet.',
   settings: ['cluster.scheduler', 'KubeSchedulerConfig'],
   remedy: [
     'Undo the last change to the scheduler, the kubelet or the API server. ',

@@ -7,7 +7,7 @@ export const probeNotRun: Rule = {
   component: 'lookups',
   follows: ['disk', 'images', 'runtime', 'kubelet', 'cni', 'admission'],
   reads: ['probe'],
-  title: "The probe's pod did not run",
+  title: 'The test pod did not run',
   why: 'Pod traffic, Services and DNS were not tested from this node.',
   remedy:
     'Fix the reported error. If the nodes cannot pull busybox, set `podImages.test` to a copy of the image that they can pull.',

@@ -8,7 +8,7 @@ export const upstreamDnsFails: Rule = {
   follows: ['gateway', 'dns', 'cni', 'pod-traffic', 'services'],
   reads: ['probe'],
   title: 'Pods cannot resolve names outside the cluster',
-  why: 'CoreDNS answers for Services, but gets no answer from the resolver that it forwards other names to.',
+  why: 'CoreDNS resolves Service names, but gets no answer from its upstream resolver.',
   settings: [...HOST_DNS, ...NAME_SERVERS],
   objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: 'Check `forward` in the Corefile, and whether pods reach that resolver.',

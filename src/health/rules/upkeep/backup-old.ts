@@ -22,7 +22,7 @@ export const backupOld = defineRule({
     const found =
       newest === undefined ? 'There is no backup' : `The newest backup is ${ageText(at - newest.takenAt)} old`;
     const evidence = [
-      `${found} (wanted: at most ${ageText(maxAgeMs)} old).`,
+      `${found} (the limit is ${ageText(maxAgeMs)}).`,
       ...backups.listed.value.slice(0, 1).flatMap(whyNotCounted),
       ...(hasJob ? ['The CronJob talos-backup has not created a recent backup.'] : []),
     ];
@@ -36,5 +36,5 @@ function whyNotCounted(backup: ListedBackup): readonly string[] {
   if (defect === undefined) return [];
 
   const why = defect === 'empty' ? 'the file is empty' : 'its secrets bundle does not decrypt it';
-  return [`${backup.name} does not count: ${why}.`];
+  return [`${backup.name} is not usable: ${why}.`];
 }

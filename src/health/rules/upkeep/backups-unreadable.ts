@@ -4,7 +4,7 @@ import { onCluster } from '../../search.ts';
 const VOLUME_REMEDY =
   'Check `backup.to` and its credentials. If the password is missing or wrong, get its file from Git (docs/guide/volume-backup.md).';
 
-const SLOW_REMEDY = 'The store is slow or out of reach. Run this again, which goes on where it has stopped.';
+const SLOW_REMEDY = 'The backup location is slow or unreachable. Run the command again to continue where it stopped.';
 
 export const backupsUnreadable = defineRule({
   id: 'backups-unreadable',

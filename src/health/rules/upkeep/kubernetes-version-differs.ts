@@ -10,7 +10,7 @@ export const kubernetesVersionDiffers = defineRule({
   reads: ['observation'],
   uses: ['versionOwners'],
   title: 'The Kubernetes version differs from the cluster file',
-  why: 'The upgrade has not begun, or somebody has upgraded the cluster without the file.',
+  why: 'The upgrade has not begun, or somebody has upgraded the cluster without updating the file.',
   remedy: [inspect('ichor plan'), ' shows the upgrade.'],
   severity: 'warning',
   normalDuring: ['run'],

@@ -9,8 +9,8 @@ export const planFinding = defineRule({
   reads: ['observation'],
   uses: ['clusterFindings'],
   normalDuring: ['boot', 'run'],
-  title: 'The plan reports a problem of the running cluster',
-  why: 'The planner has found it while it compared the cluster with the cluster file.',
+  title: 'The plan reports a problem with the running cluster',
+  why: 'Ichor found it when comparing the cluster with the cluster file.',
   settings: [],
   remedy: [inspect('ichor plan'), ' shows it in full.'],
   find: ({ clusterFindings }) =>

@@ -6,7 +6,7 @@ export const runActive: Rule = {
   component: 'upkeep',
   reads: ['observation'],
   title: 'An Ichor run is changing the cluster',
-  why: 'It restarts components and nodes, so some checks fail for a while.',
+  why: 'The run restarts components and nodes, so some checks fail for a while.',
   remedy: 'Wait for the run to finish.',
   severity: 'warning',
   find: onCluster(

@@ -9,8 +9,8 @@ export const versionOwnerBehind = defineRule({
   reads: ['observation'],
   needs: ['versionOwners'],
   title: 'An upgrade controller may downgrade the node',
-  why: 'tuppr and the system-upgrade-controller install the version of their own object, even over a newer one.',
-  remedy: 'Set the running version in that object, or delete it. If it comes from Git, do so there.',
+  why: 'tuppr and the system-upgrade-controller install the version in their custom resource, even over a newer one.',
+  remedy: 'Set the running version in that resource, or delete it. With GitOps, do so in Git.',
   severity: 'warning',
   find: onNodes(({ name, facts }, { versionOwners }) => ({
     evidence: versionOwners.flatMap((owner) => {

@@ -9,10 +9,10 @@ export const volumeBackupFailed = defineRule({
   component: 'upkeep',
   reads: ['observation', 'upkeep'],
   uses: ['volumeBackups'],
-  title: 'The backup of PVCs has failed or is overdue',
-  why: 'A dead disk would take everything that was written since the last backup.',
+  title: 'A PVC backup has failed or is overdue',
+  why: 'If the disk fails, you lose everything written since the last backup.',
   remedy: [
-    'Fix the cause. The job runs again at its next time, or now with ',
+    'Fix the cause. Then wait for the next scheduled backup, or run ',
     conditional('ichor backup --volumes'),
     '.',
   ],
@@ -45,7 +45,8 @@ function lapseOf(
   now: number,
 ): readonly string[] {
   // A folder that a restore would bring back is the matter of `volume-not-restored`.
-  if (folder === 'missing') return unrestored ? [] : [`The folder of ${claim} is missing, so it cannot be backed up.`];
+  if (folder === 'missing')
+    return unrestored ? [] : [`The directory of ${claim} is missing, so it cannot be backed up.`];
   if (folder === 'empty' || deadVolume !== undefined || now <= overdueAt) return [];
 
   return [

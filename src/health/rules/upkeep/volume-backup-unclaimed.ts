@@ -9,7 +9,7 @@ export const volumeBackupUnclaimed = defineRule({
   reads: ['observation', 'upkeep'],
   needs: ['volumeBackups'],
   title: 'A backup has no PVC',
-  why: 'Its PVC was deleted or renamed, or is not yet created again after a rebuild.',
+  why: 'Its PVC was deleted or renamed, or has not been recreated after a rebuild.',
   remedy: [
     'Once the PVC exists, run ',
     conditional('ichor restore --volumes all'),

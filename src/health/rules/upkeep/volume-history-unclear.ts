@@ -6,10 +6,10 @@ export const volumeHistoryUnclear = defineRule({
   component: 'upkeep',
   reads: ['observation', 'upkeep'],
   needs: ['volumeBackups'],
-  title: 'A PVC has two histories of backups, and may have lost files',
-  why: 'Ichor 0.8.0 began a new history after a lost disk, and also when an application cleaned its folder.',
+  title: 'A PVC has two backup histories, and may have lost files',
+  why: 'Ichor 0.8.0 began a new history after a lost disk, and also when an application cleaned its directory.',
   remedy:
-    'Look at the application’s data. Restore the former history if files are missing, or else delete it (docs/guide/volume-restore.md).',
+    'Check the application’s data. If files are missing, restore the previous history. Otherwise delete it (docs/guide/volume-restore.md).',
   severity: 'warning',
   find: onCluster(({ volumeBackups }) => {
     const evidence = volumeBackups.claims.flatMap(({ claim, unclear }) =>

@@ -8,8 +8,8 @@ export const volumeNotCovered = defineRule({
   reads: ['observation', 'upkeep'],
   needs: ['volumeBackups'],
   settings: [],
-  title: 'A local-path PVC lies where volume-backup does not look',
-  why: "The job saves only the folders with local-path's default names, on the nodes that have both features.",
+  title: 'A local-path PVC is not covered by volume-backup',
+  why: "The job saves only the directories with local-path's default names, on the nodes that have both features.",
   remedy: [
     "Give its node the feature, and leave local-path's `pathPattern` unset. If it needs no backup, list it under `exclude`. Then run ",
     conditional('ichor apply'),

@@ -14,8 +14,8 @@ export const volumeNotRestored = defineRule({
   needs: ['volumeBackups'],
   fails: 'status',
   normalDuring: ['run'],
-  title: 'A PVC has a backup, and was not restored',
-  why: 'Its directory is new or empty, as after a rebuild or on a new disk, so the application lacks its former files.',
+  title: 'A PVC has a backup, but was not restored',
+  why: 'Its directory is new or empty, as after a rebuild or on a new disk, so the application lacks its previous files.',
   settings: [],
   remedy: remedyWith(RESTORE_ALL),
   find({ volumeBackups: { claims, hasAcceptedLoss } }) {
@@ -44,7 +44,7 @@ function remedyWith(restore: RemedyCommand): Remedy {
   return [
     'Run ',
     restore,
-    '. To go on without the former files and keep their backups, run ',
+    '. To continue without those files and keep their backups, run ',
     { ...conditional('ichor apply'), confirm: ['skip:volume-restore'] },
     '.',
   ];

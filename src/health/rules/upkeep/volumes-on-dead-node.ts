@@ -3,7 +3,8 @@ import { conditional } from '../../remedy.ts';
 import { defineRule } from '../../rule.ts';
 import type { With } from '../../needs.ts';
 
-const WITHOUT_FEATURE = 'Bring the machine or its disk back. Unless another tool has a backup, that is the only copy.';
+const WITHOUT_FEATURE =
+  'Bring the machine or its disk back. Unless another tool has a backup, that disk has the only copy.';
 
 /** It follows nothing, so that it is shown beside the node's fault. */
 export const volumesOnDeadNode = defineRule({
@@ -12,10 +13,10 @@ export const volumesOnDeadNode = defineRule({
   reads: ['observation', 'upkeep'],
   uses: ['localClaims', 'volumeBackups'],
   normalDuring: ['run'],
-  title: 'A node that does not answer holds node-local PVCs',
-  why: 'Their files are on its disk, so their pods can start on no other node.',
+  title: 'An unreachable node has node-local PVCs',
+  why: 'Their files are on its disk, so their pods cannot start on another node.',
   remedy: [
-    'If the machine or its disk is lost for good, replace it, and ',
+    'If the machine or its disk is permanently lost, replace it, and ',
     conditional('ichor apply'),
     ' restores the PVCs. To run their pods elsewhere, remove the node, and then run ',
     conditional('ichor restore --volumes all'),
@@ -37,7 +38,7 @@ export const volumesOnDeadNode = defineRule({
           node: name,
           subject: name,
           evidence: lines,
-          summary: () => `${name} does not answer, and holds ${lines.join(', ')}`,
+          summary: () => `${name} is unreachable, and stores the data of ${lines.join(', ')}`,
           ...(volumeBackups.isOff && { remedy: WITHOUT_FEATURE }),
         };
       }),

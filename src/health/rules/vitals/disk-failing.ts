@@ -10,7 +10,7 @@ export const diskFailing: Rule = {
   reads: ['vitals'],
   vitals: ['smart'],
   title: 'A disk reports that it is failing',
-  why: "The disk's own SMART status says so. Talos 1.15 reads it if the config has a DiskSMARTConfig document.",
+  why: "The disk's SMART status is unhealthy. Talos 1.15 reads SMART if the config has a DiskSMARTConfig document.",
   remedy: [
     'Back up the data on it now, and replace the disk. ',
     inspect('ichor talosctl NODE -- get smart -o yaml'),

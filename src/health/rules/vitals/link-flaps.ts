@@ -14,9 +14,9 @@ export const linkFlaps: Rule = {
   reads: ['vitals'],
   vitals: ['kernel'],
   title: 'A link keeps going down',
-  why: 'The cable, the port of the switch or the card is failing, or Energy Efficient Ethernet is dropping the link. Each drop stalls etcd and network volumes.',
+  why: 'The cable, switch port or network card is failing, or Energy Efficient Ethernet is dropping the link. Each drop stalls etcd and network volumes.',
   remedy: [
-    'Replace the cable, and try another port of the switch. If the link still drops, turn off Energy Efficient Ethernet on that port. ',
+    'Replace the cable, and try another switch port. If the link still drops, turn off Energy Efficient Ethernet on that port. ',
     inspect('ichor talosctl NODE -- dmesg'),
     ' shows each drop.',
   ],

@@ -12,7 +12,7 @@ export const loadBalancerAddress = defineRule({
   reads: ['vitals'],
   needs: ['loadBalancers'],
   title: "A LoadBalancer's address has changed or been lost",
-  why: 'An address pool has changed, or the Service was created again. DNS records and port forwards still point to the old address. Only `ichor watch` knows what that was.',
+  why: 'An address pool has changed, or the Service was created again. DNS records and port forwards still point to the old address. Only `ichor watch` detects this.',
   remedy: `Check that an address pool still contains the old address. ${PIN}`,
   find: ({ loadBalancers }) =>
     loadBalancers.map(({ name, addresses, former, since }): Detection => {

@@ -15,10 +15,10 @@ const TALOS_REMEDY: Remedy = [
 
 const KILLERS: Readonly<Record<string, { readonly message: string; readonly remedy: Remedy }>> = {
   'talos-kill': {
-    message: "Talos' OOM controller has killed pods, since the node was short of memory",
+    message: 'The Talos OOM controller killed pods because the node was low on memory',
     remedy: TALOS_REMEDY,
   },
-  'kernel-kill': { message: 'The kernel has killed processes, since the node ran out of memory', remedy: FREE_MEMORY },
+  'kernel-kill': { message: 'The kernel killed processes because the node ran out of memory', remedy: FREE_MEMORY },
   'limit-kill': {
     message: 'The kernel has killed a container at its memory limit',
     remedy: "Raise the pod's memory limit, or find out why it needs more than before.",

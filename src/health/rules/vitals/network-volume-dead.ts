@@ -112,7 +112,7 @@ function remedyFor(pods: readonly string[], mayRecover: boolean): Remedy {
 
   return [
     'Make sure that the storage server runs, and that NODE can reach it. ',
-    mayRecover ? 'If the volume does not recover by itself, mount' : 'Then mount',
+    mayRecover ? 'If the volume does not recover automatically, mount' : 'Then mount',
     mayRecover ? ' it' : ' the volume',
     ' again by stopping every pod that uses it, for example with ',
     pod === undefined ? conditional('kubectl -n NAMESPACE delete pod/POD') : deleteCommand(`Pod ${pod}`),

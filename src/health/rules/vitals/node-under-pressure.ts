@@ -29,7 +29,7 @@ export const nodeUnderPressure = defineRule({
   vitals: ['pressure'],
   uses: ['nodeObjects'],
   title: 'The node has been stalled on memory or I/O for minutes',
-  why: 'A starving node stays Ready for a long time while its pods time out. It may then freeze, or kill pods.',
+  why: 'An overloaded node stays Ready for a long time while its pods time out. It may then freeze, or kill pods.',
   remedy: MEMORY_REMEDY,
   find: ({ nodes, nodeObjects, at }) =>
     nodes.filter(isUp).flatMap((node): readonly Detection[] => {

@@ -16,7 +16,7 @@ export const serviceUnreachable = defineRule({
     silentServices.map(({ name, address, since }) => ({
       subject: name,
       message: `The Service ${name} no longer accepts connections`,
-      evidence: [`${address} used to accept them from the watcher`],
+      evidence: [`${address} accepted connections from \`ichor watch\` before`],
       since,
     })),
 });

@@ -10,7 +10,7 @@ export const unexpectedReboot: Rule = {
   reads: ['vitals'],
   vitals: ['kernel'],
   title: 'The node has restarted without shutting down',
-  why: 'It lost power, overheated or was reset, or its kernel crashed. Talos keeps no log of the boot before.',
+  why: 'It lost power, overheated or was reset, or its kernel crashed. Talos keeps no log of the previous boot.',
   remedy:
     'If nobody cut its power, check the cooling, and test or replace the power supply and the memory. The BMC or hypervisor may have recorded the reason. To catch a kernel crash, send the kernel log to a server with a KmsgLogConfig document.',
   find: onNodes((node, { at }) => {

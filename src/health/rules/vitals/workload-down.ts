@@ -23,7 +23,7 @@ export const workloadDown = defineRule({
   needs: ['downWorkloads'],
   normalDuring: ['boot', 'run'],
   title: 'A Deployment or StatefulSet has had no ready pod for three minutes',
-  why: 'It had ready pods before, and it still wants some, so its application is down.',
+  why: 'The workload had ready pods and was not scaled to zero, so the application is down.',
   remedy: [UNDO, ' ', inspect('kubectl -n NAMESPACE describe pod POD'), ' shows the details.'],
   find: (evidence) =>
     evidence.downWorkloads.map((workload) => {

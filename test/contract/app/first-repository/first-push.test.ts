@@ -111,7 +111,7 @@ test('a patch that has a password, or that Git ignores, is left out and named', 
   const { said } = await published(INIT, { '-A.yaml': login, '.gitignore': 'patches/' });
 
   expect(said).toMatch(/leave out -A\.yaml: it has \S+password in the clear/);
-  expect(said).toContain('leave out patches/a b.yaml: Git ignores it');
+  expect(said).toContain('do not commit patches/a b.yaml, because Git ignores it');
 });
 
 test('an untracked .sops.yaml is published', async () => {

@@ -113,7 +113,7 @@ test.each<[string, Record<string, string>, number, string]>([
   ['--repo git@git.example:ops --known-hosts hosts', { hosts: `git.example ${HOST_KEY.slice(0, -8)}` }, 1, 'cut off'],
   [`--repo ${HTTPS} --token-file ${TOKEN}`, {}, 1, '--token-file'],
   ['--repo github.com/me/ops', {}, 1, 'not the URL'],
-  ['--repo https://github.com/', {}, 1, 'names no repository'],
+  ['--repo https://github.com/', {}, 1, 'specifies no repository'],
   ['--repo https://github.com/me/ops/tree/main --public', {}, 1, 'a page in the repository'],
   ['--repo https://git.example/a/b/ops/-/tree/main --public', {}, 1, 'a page in the repository'],
   ['--repo git@git.example:ops --public', {}, 1, 'deploy key'],
@@ -121,7 +121,7 @@ test.each<[string, Record<string, string>, number, string]>([
   [`--repo ${HTTPS} --token-file empty`, { empty: '\n' }, 1, 'not empty'],
   [`--repo ${HTTPS} --token-file big`, { big: 'a'.repeat(70_000) }, 1, 'larger than 64 KiB'],
   [`--repo ${HTTPS} --token-file two`, { two: `${TOKEN}\nuser: me` }, 1, 'several lines'],
-  [`--repo ${HTTPS} --token-file .`, {}, 1, 'is a folder'],
+  [`--repo ${HTTPS} --token-file .`, {}, 1, 'is a directory'],
   ['--public', {}, 1, 'need --repo'],
   [`${PUBLIC} --print`, {}, 1, '--print'],
   [`${PUBLIC} --load-balancer-range 10.0.4.200-10.0.4.210`, {}, 1, 'for a new cluster file'],
@@ -132,7 +132,7 @@ test.each<[string, Record<string, string>, number, string]>([
   [`${PUBLIC} --age age1wrong`, {}, 1, 'age recipient'],
   [PUBLIC, { 'kubernetes/mine.yaml': '' }, 4, 'kubernetes already exists'],
   [PUBLIC, { 'flux.sops.yaml': '' }, 4, 'flux.sops.yaml already exists'],
-  [PUBLIC, { 'cluster.yaml': `${EXISTING}\ngitops: { argocd: {} }` }, 4, 'already names a GitOps tool'],
+  [PUBLIC, { 'cluster.yaml': `${EXISTING}\ngitops: { argocd: {} }` }, 4, 'already specifies a GitOps tool'],
   [PUBLIC, { 'cluster.yaml': JSON.stringify(parse(EXISTING)) }, 1, 'cannot add `gitops`'],
 ])('init %s is refused, and writes nothing (case %#)', async (flags, files, code, reason) => {
   const { ichor, contents } = project({ 'cluster.yaml': EXISTING, ...files });

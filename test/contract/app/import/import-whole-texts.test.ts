@@ -93,7 +93,7 @@ test('the first plan is also empty in a simulation, which has only samples for t
 
 test('a text becomes readable in the way that the import says, and the plan stays empty', async () => {
   const { file, report, ichor, run, write } = await importedCluster(PATCHES);
-  expect(report).toContain('`ichor secrets decrypt variables.sops.yaml` in the cluster file’s folder');
+  expect(report).toContain('`ichor secrets decrypt variables.sops.yaml` in the cluster file’s directory');
 
   const { output } = await run('secrets decrypt new/variables.sops.yaml');
   const text: string = parse(output).UPSMON_CONF_CONTENT;

@@ -37,7 +37,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
   const said = await ichor(INIT, 0, user);
 
   expect(user.asked.filter((question) => question.includes('erases Windows;'))).toHaveLength(3);
-  expect(said).toContain('erases Windows on /dev/sda of cp-1, cp-2, cp-3;');
+  expect(said).toContain('erases Windows on /dev/sda of cp-1, cp-2, cp-3.');
   expect(file()).toMatchObject({
     network: { vip: '10.0.4.10', cni: 'flannel' },
     nodes: { 'cp-3': { address: '10.0.4.53', install: { disk: { serial: 'S53' } } } },
@@ -79,7 +79,7 @@ test('own addresses, Cilium, a second disk and a closed NTS port take thirteen q
 test.each([
   ['', 'Name of the cluster', 'My Lab', 'Use lower-case'],
   ['its name', 'Name', 'cp-1', 'Another node has this name'],
-  ['its address', 'Static address', '10.0.4.53', 'A host answers'],
+  ['its address', 'Static address', '10.0.4.53', 'is already in use'],
   ['its hardware', 'intel: Intel processor', 'intel, amd-gpo', 'Did you mean amd-gpu?'],
   ['its hardware', 'Hardware', 'nvidia-gb10', 'is for arm64'],
   ['', 'Gateway', '10.0.5.1', 'outside the subnet'],
@@ -151,7 +151,7 @@ test.each([
   for (const flags of ['', ' --used-disks', ' --used-disks --yes --machines 1']) {
     const said = await ichor(`${INIT} --print${flags}`, serial === undefined ? 4 : 0, person());
     expect(/serial: (\S+)/.exec(said)?.[1]).toBe(serial);
-    expect(said).not.toContain('Another system');
+    expect(said).not.toContain('Another operating system');
   }
 });
 
@@ -338,17 +338,19 @@ test('a .sops.yaml with a fitting rule is used', async () => {
 test('a system that stays on another disk is named', async () => {
   const { ichor } = await site(usedPc(51, disk('sdb', 128)));
 
-  expect(await ichor(INIT, 0, person(['cp-1', '/dev/sdb']))).toContain('Another system stays on /dev/sda of cp-1');
+  expect(await ichor(INIT, 0, person(['cp-1', '/dev/sdb']))).toContain(
+    'Another operating system remains on /dev/sda of cp-1',
+  );
 });
 
-test('a new gateway at which nothing answers is questioned, and the user can insist', async () => {
+test('a new gateway that is unreachable is questioned, and the user can insist', async () => {
   const { ichor } = await site(machine(51));
   const typed: Turn = ['Gateway', '10.0.4.11'];
   const init = `${INIT} --print`;
 
   expect(await ichor(init, 0, person(typed))).toContain('gateway: 10.0.4.254');
-  expect(await ichor(init, 0, person(typed, ['nothing answers', 'anyway']))).toContain('gateway: 10.0.4.11');
-  expect(await ichor(`${init} --yes --machines 1 --gateway 10.0.4.11`)).toMatch(/warning: .*nothing answers/);
+  expect(await ichor(init, 0, person(typed, ['is unreachable', 'anyway']))).toContain('gateway: 10.0.4.11');
+  expect(await ichor(`${init} --yes --machines 1 --gateway 10.0.4.11`)).toMatch(/warning: .*is unreachable/);
 });
 
 test.each([

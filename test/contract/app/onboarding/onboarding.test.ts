@@ -29,7 +29,7 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(said).toMatch(
     /10.0.4.51 +Virtual CPU, 4 cores, 64 GiB.*\n +link +enp1s0.*\n +disk +.dev.sda.*no known content/,
   );
-  expect(said).toMatch(/\/dev\/sda of cp-1(, \S+)* has no known content; it will be overwritten/);
+  expect(said).toMatch(/\/dev\/sda of cp-1(, \S+)* has no recognised data\. `ichor apply` will overwrite it/);
   expect(said).toContain('Back it up');
   expect(file()).toMatchObject({
     endpoint: 'https://10.0.4.10:6443',
@@ -43,7 +43,7 @@ test('two commands make a cluster, and two more add a node', async () => {
 
   expect(await ichor('add late', 1)).toContain('no machine is waiting');
   await boot(machine(55), machine(56));
-  expect(await ichor('add late', 1)).toContain('2 machines wait');
+  expect(await ichor('add late', 1)).toContain('2 machines are waiting');
 
   await ichor('add late --discover --mac 00:23:24:00:00:56 --address 10.0.4.30');
   await ichor('add last');
@@ -64,7 +64,7 @@ test.each([
 
   const said = await ichor(`${INIT} ${count}`);
 
-  expect(said.includes(`booted Talos ${booted}, which has a serious defect. The file has ${talos}`)).toBe(
+  expect(said.includes(`booted Talos ${booted}, which has a serious defect. \`ichor apply\` installs ${talos}`)).toBe(
     booted !== talos,
   );
 
@@ -310,7 +310,7 @@ test.each([
   [`${INIT} 2 --used-disks --first-address 10.0.4.9 --vip 10.0.4.10`, 1, 'address of the VIP'],
   ['init --used-disks', 1, 'need --discover'],
   [`${INIT} 2`, 4, 'would erase data: 10.0.4.52 has data on /dev/sda'],
-  ['init --discover --subnet 10.0.4.51/32 --yes --machines 1 --vip 10.0.4.52', 4, 'a host answers at 10.0.4.52'],
+  ['init --discover --subnet 10.0.4.51/32 --yes --machines 1 --vip 10.0.4.52', 4, '10.0.4.52 is already in use'],
 ])('%s ends with %i and writes nothing: %s', async (words, code, why) => {
   const { ichor, folder } = await site(
     machine(51),

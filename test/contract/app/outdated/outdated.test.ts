@@ -81,7 +81,7 @@ function project(text: string, env: Readonly<Record<string, string>> = {}) {
 }
 
 /** Only the named component is looked up, so Talos' releases are those that Ichor knows. */
-const NEEDS_TALOS = `it needs the update to Talos ${recommendedRelease()} first; run this command again after that`;
+const NEEDS_TALOS = `it needs the update to Talos ${recommendedRelease()} first. Run this command again afterwards`;
 const CILIUM = 'network: { cni: { cilium: { version: 1.18.1 } } }';
 const LONGHORN = 'features: { longhorn: { install: { version: 1.12.1 } } }';
 
@@ -159,11 +159,11 @@ test("a chart's new major is marked, also when it is written", async () => {
   const { run, rows } = project(variedFile('gitops: { argocd: { version: 9.0.3 } }'));
 
   expect((await rows()).filter(({ isNewMajor }) => isNewMajor)).toMatchObject([{ name: 'argocd' }]);
-  expect((await run('argocd', '--write')).stdout).toMatch(/10\.1\.1 \(major\).*may need other values.*Wrote/s);
+  expect((await run('argocd', '--write')).stdout).toMatch(/10\.1\.1 \(major\).*may need different values.*Wrote/s);
   expect(await rows('argocd')).toMatchObject([{ isNewMajor: false }]);
 });
 
-const RATE_LIMITED = { failure: expect.stringContaining('rate limit is used up; set GH_TOKEN') };
+const RATE_LIMITED = { failure: expect.stringContaining('rate limit is exceeded, so set GH_TOKEN') };
 
 test.each([
   [{}, RATE_LIMITED, []],
@@ -179,7 +179,9 @@ test.each([
 
 test('without a network it says how old its knowledge is', async () => {
   const { run, state } = project(variedFile());
-  expect((await run('--offline')).stdout).toContain(`Ichor's own list of ${RELEASES_READ_ON}, which is 10 days old`);
+  expect((await run('--offline')).stdout).toContain(
+    `Ichor's built-in list of ${RELEASES_READ_ON}, which is 10 days old`,
+  );
   expect(state.requests).toBe(0);
   expect((await run()).stdout).not.toContain(' old');
 
@@ -230,7 +232,7 @@ test('on simulated machines it shows what runs beside what it has written', asyn
   expect((await lab.ichor('outdated talos --patch --write')).text).toContain(`Wrote talos ${before.patch}`);
 
   expect(await talos(0)).toMatchObject({ running: before.running, file: before.patch });
-  expect((await lab.ichor('outdated talos --patch')).text).toContain('The file is ahead of the cluster');
+  expect((await lab.ichor('outdated talos --patch')).text).toContain('The file has newer versions than the cluster');
 });
 
 test.each(TALOS_MINORS)('no known patch release is newer than the defaults for Talos %s', async (talos) => {

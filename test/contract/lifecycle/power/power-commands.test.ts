@@ -203,7 +203,7 @@ describe('ichor status', () => {
 
     expect(text).toContain('cp-3 is powered off (Shelly)');
     expect(text).toContain('ichor power on cp-3');
-    expect(text).toContain('w-1 is powered on (Redfish), but Talos does not answer');
+    expect(text).toContain('w-1 is powered on (Redfish), so it is either booting or hung');
   });
 });
 

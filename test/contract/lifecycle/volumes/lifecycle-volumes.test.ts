@@ -291,7 +291,7 @@ describe('volumes of a running node', () => {
 
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(plan.findings.map(({ message }) => message)).toEqual([
-      'cp-1: u-data grows at the next boot, from 21.5 GB (20.0 GiB) to 64.4 GB (60.0 GiB)',
+      'cp-1: u-data grows at the next boot, from 21.5 GB to 64.4 GB',
     ]);
 
     world.simulation.fault('cp-1', { kind: 'restart' });
