@@ -10,6 +10,7 @@ import type { IchorContext } from './context.ts';
 import { exitCodeOf } from './failure.ts';
 import { failureTexts } from './failure-output.ts';
 import { renderHelp } from './front-page.ts';
+import { withFileCheck } from './file-argument.ts';
 import { withNodeAddressLookup, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
@@ -79,7 +80,8 @@ function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly stri
 function withFormattedHelp(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp({ ...args, ansiColor: false })))}${renderExamples(name)}`;
-  if (!('getRoutingTargetForInput' in target)) return { ...withNodeAddressLookup(target, name), formatHelp };
+  if (!('getRoutingTargetForInput' in target))
+    return { ...withNodeAddressLookup(withFileCheck(target, name), name), formatHelp };
 
   return {
     ...target,
