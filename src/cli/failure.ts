@@ -37,7 +37,7 @@ export function exitCodeOf(reason: unknown): number {
 export function renderFailure(reason: unknown): string {
   if (reason instanceof Exit) return '';
   if (isFileError(reason))
-    return `error: ${fileErrorText(reason)}\n  hint: ${reason.code === 'ENOSPC' ? 'Free some disk space, or use another path.' : 'Check the path, and the permissions of the file and its folder.'}`;
+    return `error: ${fileErrorText(reason)}\n  hint: ${reason.code === 'ENOSPC' ? 'Free some disk space, or use another path.' : 'Check the path, and the permissions of the file and its directory.'}`;
   if (!(reason instanceof IchorError)) {
     const stack = reason instanceof Error && reason.stack !== undefined ? reason.stack : messageOf(reason);
     return `error: a defect in Ichor: ${messageOf(reason)}\n${stack}\nPlease report it with the command that you ran.`;

@@ -73,7 +73,7 @@ async function applyInTurn<Flags extends FleetFlags>(
     if (exit === 2 || exit === 4)
       say(
         context,
-        `With several clusters, each consent must name its cluster: --confirm ${member.name}/ACTION:SUBJECT.`,
+        `With several clusters, each consent must specify its cluster: --confirm ${member.name}/ACTION:SUBJECT.`,
       );
 
     throw new Exit(exit);
@@ -88,12 +88,12 @@ function inOrder(
 ): readonly FleetMember[] {
   const hint = `Add --order with the clusters that go first. The clusters are: ${namesOf(members)}.`;
   if (order === undefined && hasFolder && members.length > 1)
-    throw new IchorError('invalid-input', 'applying a folder of clusters requires --order', { hint });
+    throw new IchorError('invalid-input', 'applying a directory of clusters requires --order', { hint });
 
   const first = [...new Set(order)].map((name) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined)
-      throw new IchorError('invalid-input', `--order names ${name}, which is not one of the clusters`, { hint });
+      throw new IchorError('invalid-input', `--order lists ${name}, which is not one of the clusters`, { hint });
     return member;
   });
 

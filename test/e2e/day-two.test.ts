@@ -108,7 +108,7 @@ test('a taint is written to the Node; a setting that needs a reboot waits until 
   const rebootsBefore = await calls('Reboot');
   await ichor(0, 'apply --yes --confirm reboot:w-2');
 
-  expect(said).toContain('it requires a reboot');
+  expect(said).toContain('the change requires a reboot');
   expect((await nodes()).find(({ name }) => name === 'w-2')?.taints).toMatchObject([{ key: 'slow' }]);
   expect([rebootsBefore, await calls('Reboot')]).toEqual([[], ['w-2 Reboot 1']]);
 });
@@ -160,7 +160,7 @@ test('Kubernetes is upgraded without a reboot, and the plan names the manifests 
 
   const said = await ichor(0, 'apply --yes');
 
-  expect(said).toMatch(/updates these objects from Talos' manifests: .*kube-proxy/);
+  expect(said).toMatch(/updates these objects from the Talos manifests: .*kube-proxy/);
   expect(new Set((await nodes()).map(({ kubeletVersion }) => kubeletVersion))).toEqual(new Set(['v1.36.3']));
   expect(await calls('Reboot')).toEqual(reboots);
 });

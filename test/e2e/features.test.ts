@@ -64,6 +64,6 @@ it('taken out of the file, the extension goes first and its document after it', 
   const plan = await sandbox.run(['plan', '--output', 'json', '--world', simulator.world]);
 
   expect(done.code, done.stderr).toBe(0);
-  expect(done.stderr).toContain('ExtensionServiceConfig/tailscale is gone');
+  expect(done.stderr).toContain('ExtensionServiceConfig/tailscale was removed');
   expect(JSON.parse(plan.stdout).plan.steps).toEqual([]);
 });

@@ -130,7 +130,7 @@ describe('killed before and during every changing call', () => {
     const after = await scene.simulator.inspect();
 
     expect(result.code).toBe(130);
-    expect(result.stderr).toContain('run the same command again to continue');
+    expect(result.stderr).toContain('Run the same command again to continue');
     expect(after.etcdBirths).toBe(1);
     expect(changes(after.calls)).toEqual(changes(before.calls));
   });

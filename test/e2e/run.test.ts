@@ -170,7 +170,7 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
     expect(stopped.code).toBe(130);
     expect(readEvents(stopped.stdout).at(-1)).toMatchObject({
       exit: 130,
-      hint: expect.stringContaining('run the same command again'),
+      hint: expect.stringContaining('Run the same command again'),
     });
     expect(readdirSync(`${simulator.world}.state/home`)).not.toContain('lock');
   });
@@ -225,7 +225,8 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
     const plan = await sandbox.run(['plan', ...world()]);
     const apply = await sandbox.run(['apply', '--yes', '--plaintext', ...world()]);
 
-    expect([plan.code, plan.stdout]).toEqual([4, 'Nothing is planned for cp-1: see the errors.\n']);
+    expect([plan.code, plan.stdout]).toEqual([4, '']);
+    expect(plan.stderr).toMatch(/error: .*cp-1/);
     expect(apply.code, apply.stderr).toBe(4);
     expect(apply.stderr).toContain('there is no secrets bundle secrets.yaml, and cp-1 is already configured');
     expect(existsSync(sandbox.path('secrets.yaml'))).toBe(false);

@@ -70,7 +70,7 @@ describe.runIf(canMakeTerminal())('on a terminal', () => {
         .map(plain)
         .filter((line) => line.startsWith('● '));
       expect(code, screen).toBe(130);
-      expect(screen).toContain('run the same command again');
+      expect(screen).toContain('Run the same command again');
       expect(drawn.filter((line) => line.length >= 60)).toEqual([]);
     },
   );

@@ -180,7 +180,7 @@ describe('volumes of one node, one after another', () => {
     expect(again.code, again.stderr).toBe(0);
     expect(JSON.parse(again.stdout.trim().split('\n').at(-1) ?? '')).toMatchObject({
       kind: 'run-finished',
-      message: 'u-data on cp-1 is empty: there is nothing to wipe',
+      message: 'u-data on cp-1 is empty, so there is nothing to wipe',
     });
 
     // It still has data to lose.

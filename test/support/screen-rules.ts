@@ -1,4 +1,7 @@
-/** What every screen of a plan or a run must hold to: the plan comes first, nothing is said twice, and each command that it prints parses. */
+/**
+ * The rules for every screen of a plan or a run. Errors come first, then the plan, then its notes. Nothing is said twice or refers to another
+ * line. A refusal ends with what to do, a ✓ line has one result, a run has one "Next:", and each printed command parses.
+ */
 import { stripVTControlCharacters } from 'node:util';
 import { printedCommands, whyUnparsed } from './printed-commands.ts';
 
@@ -9,7 +12,12 @@ const PLAN_TITLE = /^Plan for \S+: /;
 /** The first line of a plan without steps. */
 const EMPTY_PLAN =
   /^(Nothing (to do|is planned)|No step is planned|Not changed on|Not in effect on|Waiting for your consent|Waits for its)/;
-const NOTE = /^(Notes$|(\S+:\d+:\d+: )?(error|warning|notice): |[✗!] )/;
+const NOTE = /^(Notes$|(\S+:\d+:\d+: )?(warning|notice): |[✗!] )/;
+const ERROR = /^( {2}- )?(\S+:\d+:\d+: )?error: .*/;
+const ENDING = /^(done|not done|changes pending): /;
+const REFUSED = /^not done: (Ichor refused|an error keeps|the plan needs your consent)/;
+const ADVICE = /^( {2}hint: |Next:|What to do$)/;
+const POINTER = /\bsee (above|below|the (findings?|errors?|notes?|message))\b|\b(notes|findings|plan above) says?\b/i;
 const ESCAPE = '\u001B';
 /** Erases so many lines. */
 const REDRAW = new RegExp(`${ESCAPE}\\[(\\d+)F${ESCAPE}\\[J`);
@@ -35,7 +43,15 @@ export async function screenFaults({ text, isWrapped = false }: Screen): Promise
     }),
   );
 
-  return [...(hasPlan ? [...notesAbovePlan(lines), ...byPlan(statements).flatMap(repeatsIn)] : []), ...unparsed.flat()];
+  const isOfRun = hasPlan || lines.some((line) => ENDING.test(line) || line === 'What to do');
+
+  return [
+    ...(hasPlan ? notesAbovePlan(lines) : []),
+    ...(hasPlan || lines.some((line) => REFUSED.test(line)) ? byPlan(statements).flatMap(repeatsIn) : []),
+    ...(isOfRun ? [...refusalFaults(lines), ...resultFaults(lines), ...extraNextLines(lines)] : []),
+    ...statements.flatMap((statement) => (POINTER.test(statement.text) ? `points elsewhere: ${statement.text}` : [])),
+    ...unparsed.flat(),
+  ];
 }
 
 /** The lines that stay on a terminal after its live board has been redrawn. */
@@ -53,6 +69,39 @@ function notesAbovePlan(lines: readonly string[]): readonly string[] {
   const start = lines.findIndex((line) => PLAN_TITLE.test(line) || EMPTY_PLAN.test(line));
 
   return lines.slice(0, start).flatMap((line) => (NOTE.test(line) ? `above the plan: ${line}` : []));
+}
+
+function refusalFaults(lines: readonly string[]): readonly string[] {
+  // An error is never one of the notes, and a consent is never asked for above the reason for a refusal.
+  const buried = lines.filter((line) => ERROR.test(line) && line.startsWith('  - '));
+  const hasRun = lines.some((line) => TIME.test(line) || /^\d+\/\d+ steps, /.test(line));
+  const firstError = lines.findIndex((line) => ERROR.test(line));
+  const isRefusedPlan = lines.some((line) => line.startsWith('not done: Ichor refused') || line === 'What to do');
+  const early = (hasRun || !isRefusedPlan ? [] : lines.slice(0, Math.max(0, firstError))).filter(
+    (line) => PLAN_TITLE.test(line) || /^(Waiting for|Needs) your consent/.test(line),
+  );
+
+  const ending = lines.findLastIndex((line) => REFUSED.test(line));
+  const lacksAdvice = ending >= 0 && !lines.slice(ending).some((line) => ADVICE.test(line));
+
+  return [
+    ...buried.map((line) => `an error among the notes: ${line}`),
+    ...early.map((line) => `above the reason for the refusal: ${line}`),
+    ...(lacksAdvice ? [`does not say what to do: ${lines[ending]}`] : []),
+  ];
+}
+
+/** Looks at the ✓ lines of steps, in the log and on the board. Their node is followed by two spaces. */
+function resultFaults(lines: readonly string[]): readonly string[] {
+  return lines.flatMap((line) => (/^✓ .*? {2}.*; /.test(line.replace(TIME, '')) ? `several results: ${line}` : []));
+}
+
+function extraNextLines(lines: readonly string[]): readonly string[] {
+  const marks = lines.filter((line) => ENDING.test(line) || line.startsWith('Next:'));
+
+  return marks.flatMap((line, index) =>
+    line.startsWith('Next:') && marks[index - 1]?.startsWith('Next:') === true ? `a second "Next:": ${line}` : [],
+  );
 }
 
 interface Statement {

@@ -142,7 +142,7 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
   const problem = backupLocationProblem(named);
   if (problem !== undefined)
     throw new IchorError('invalid-input', `${named} is not a valid backup location: ${problem}`, {
-      hint: 'For a folder of this name, write ./ before it. Without a cluster file, set the S3 endpoint in AWS_ENDPOINT_URL.',
+      hint: 'For a directory of this name, write ./ before it. Without a cluster file, set the S3 endpoint in AWS_ENDPOINT_URL.',
     });
 
   const address = parseS3Address(named);
@@ -169,7 +169,7 @@ function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string |
   if (!path) return undefined;
 
   const subject = `${cluster?.backup?.caFile === undefined ? 'AWS_CA_BUNDLE' : '`backup.s3.ca`'} ${path}`;
-  const hint = "Specify a PEM file with the CA that signed the store's certificate.";
+  const hint = 'Specify a PEM file with the CA that signed the certificate of the S3 server.';
   let pem: string;
 
   try {

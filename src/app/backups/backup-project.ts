@@ -194,7 +194,7 @@ function archivePaths(folder: string, paths: readonly string[]): (path: string) 
 function refuseOversizedProject(sizes: readonly number[]): void {
   if (sizes.reduce((sum, size) => sum + size, 0) < MAX_PROJECT_BYTES / 2) return;
   throw new IchorError('invalid-input', 'the files that the cluster file refers to exceed 128 MiB in total', {
-    hint: 'A local chart is included with its whole folder: move unrelated files out of that folder.',
+    hint: 'A local chart is included with its whole directory. Move unrelated files out of that directory.',
   });
 }
 

@@ -75,6 +75,6 @@ export function guardedBy(declared: DeclaredPlace | undefined, place: BackupPlac
 function unmountedError(named: string, detail: string): IchorError {
   return new IchorError(
     'not-found',
-    `the backup directory ${named} does not exist, ${detail}: mount its share, or create it with \`mkdir -p ${shellWord(named)}\``,
+    `the backup directory ${named} does not exist, ${detail}. Mount its share, or create it with \`mkdir -p ${shellWord(named)}\``,
   );
 }

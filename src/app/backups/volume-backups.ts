@@ -82,7 +82,7 @@ function unfinishedError({ known, unreadCount }: ResticReader): IchorError {
     'deadline',
     `${unreadCount} of ${known.length + unreadCount} backups of PVCs are not read yet`,
     {
-      hint: 'Run this again. It goes on where it has stopped.',
+      hint: 'Run this again. It continues where it stopped.',
     },
   );
 }
@@ -108,10 +108,10 @@ async function storePassword(
   await reportAccess(host, path);
 }
 
-const WHERE_TO_FIND = 'Get the file from Git, or from the folder `files/` in a file of `ichor backup`.';
+const WHERE_TO_FIND = 'Get the file from Git, or from the `files/` directory in an archive from `ichor backup`.';
 
 function missingPasswordError(file: string): IchorError {
-  return new IchorError('secret-unavailable', `${file} is missing, which has the password of the volume backups`, {
+  return new IchorError('secret-unavailable', `${file} is missing. It holds the password of the volume backups`, {
     hint: `${WHERE_TO_FIND} If the cluster still has the password, \`ichor apply\` writes the file again.`,
   });
 }

@@ -26,7 +26,7 @@ export function bundleCopyPath(target: CopyTarget): string {
 /** Writes the copy, and verifies it by reading it back. */
 export async function writeBundleCopy(path: string, encrypted: string | Uint8Array): Promise<void> {
   const hint =
-    'Free some disk space, or choose another state folder with XDG_STATE_HOME. Then run the same command again.';
+    'Free some disk space, or choose another state directory with XDG_STATE_HOME. Then run the same command again.';
   await makeFolder(dirname(path), { mode: 0o700, hint });
   await replacePrivateFile(path, encrypted);
   if (!(await readFile(path)).equals(Buffer.from(encrypted)))

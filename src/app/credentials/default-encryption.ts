@@ -45,11 +45,11 @@ export async function defaultEncryption(
   if (flux === undefined) return { ...owners, rule: rules ? SECRET_VALUES_RULE : undefined };
 
   const keys = given === undefined ? alsoFor(flux.recipients, owners) : owners;
-  const hint = `Write a rule for it in .sops.yaml, with your key, Flux' public key and \`encrypted_regex: ${SECRET_VALUES_RULE.value}\`.`;
+  const hint = `Write a rule for it in .sops.yaml, with your key, Flux's public key and \`encrypted_regex: ${SECRET_VALUES_RULE.value}\`.`;
   if (rules !== undefined && given === undefined && flux.recipients.length === 0)
     throw new IchorError(
       'refused',
-      `${relative(cwd, rules.config)} has no rules, and Ichor cannot read Flux' key to encrypt ${file} for it`,
+      `${relative(cwd, rules.config)} has no rules, and Ichor cannot read Flux's key to encrypt ${file} for it`,
       {
         hint: `Nothing was written. ${hint}`,
       },
@@ -58,7 +58,7 @@ export async function defaultEncryption(
   if (!flux.recipients.some((key) => keys.recipients.includes(key)))
     sayWarning(
       host,
-      `no recipient of ${file} is known as Flux' key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
+      `no recipient of ${file} is known as Flux's key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
     );
 
   return { ...keys, rule: SECRET_VALUES_RULE };

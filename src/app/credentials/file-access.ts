@@ -45,7 +45,7 @@ export function warnIfDataKeyStays(host: Host, file: string, { whyKeyStays }: Fi
   if (whyKeyStays !== undefined)
     sayWarning(
       host,
-      `${file} keeps its data key, since a new one needs sops, and ${whyKeyStays}. A former recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
+      `${file} keeps its data key, since a new one needs sops, and ${whyKeyStays}. A previous recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
     );
 }
 

@@ -38,7 +38,7 @@ export function kubernetesSubject(
   const user = named ?? groups.join('+').replaceAll(':', '-');
   if ([user, ...groups].some((name) => name.trim() === ''))
     throw new IchorError('invalid-input', '--group or --user has an empty name', {
-      hint: "Name the group or user. For the admin's rights, leave both flags out.",
+      hint: "Specify the group or user. For the admin's rights, leave both flags out.",
     });
 
   if (user === 'admin')

@@ -27,7 +27,7 @@ export async function reportRemainingAccess(host: Host, file: string, removed: r
     ...rules.map((one) => `a rule in ${one}: delete the key there`),
     ...(others.length > 0 ? [`${others.join(', ')}: run \`ichor secrets recipients FILE\` for each`] : []),
     ...(await Promise.all(clusters.map((cluster) => waysInto(host, cluster, removed)))).flat(),
-    ...unread.map((one) => `perhaps Flux' key or \`backup.recipients\` of ${one}, which does not load`),
+    ...unread.map((one) => `perhaps Flux's key or \`backup.recipients\` of ${one}, which does not load`),
   ];
   host.say(
     `Removed ${removed.join(', ')}. Earlier commits and backups still open with a removed key, so replace the secrets themselves (docs/guide/secrets.md).`,
@@ -42,7 +42,7 @@ async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]
 
   // Removing Flux' own key is a step of its replacement.
   if (places.length > 0 && !removed.every((key) => recipients.includes(key)))
-    ways.push(`Flux' key in ${places.join(', ')}, if it could ever read that: replace Flux' key`);
+    ways.push(`Flux's key in ${places.join(', ')}: replace it if the removed key could ever read that file`);
   if (cluster.backup?.recipients?.some((key) => removed.includes(key)))
     ways.push(`\`backup.recipients\` of ${cluster.file}: delete the key there`);
 

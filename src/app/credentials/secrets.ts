@@ -139,9 +139,7 @@ export async function openOrDraftBundle(
     async keep() {
       const kept = await draft.keep();
       await noteGeneratedBundle(host, kept.bundle);
-      host.say(
-        `Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep this file: without it you lose access to the cluster.`,
-      );
+      host.say(`Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}.`);
       report(host, kept);
       const { reportAccess } = await import('./file-access.ts');
       await reportAccess(host, cluster.secrets);

@@ -83,7 +83,7 @@ function authorityFindings({ authority, cluster, path }: TalosconfigCheck, ca: s
     {
       ...byRule('talosconfig-other-cluster'),
       message: `context ${cluster.name} of ${path} belongs to another cluster: its CA is not the one in ${cluster.secrets}`,
-      hint: 'Check that `secrets` names the current bundle. Then run `ichor talosconfig --replace`. It does not overwrite a working credential with one that fails.',
+      hint: 'Check that `secrets` points to the current bundle. Then run `ichor talosconfig --replace`. It does not overwrite a working credential with one that fails.',
     },
   ];
 }

@@ -282,20 +282,20 @@ class Decision {
   #earlyFixText(): string {
     const doctor = `ichor doctor --file ${shellWord(this.#context.state.file)}`;
 
-    return `Correct the cause; \`${doctor}\` shows what is broken now. ${this.#revertText()}`;
+    return `Fix the cause. \`${doctor}\` shows what is broken now. ${this.#revertText()}`;
   }
 
   #revertText(): string {
     return this.#context.poll.spec.limits.onFailure === 'revert'
-      ? 'The log says what the run has taken back.'
-      : 'A change that breaks a node stays, since the file has `limits.onFailure: stop`.';
+      ? 'The log shows which changes the run reverted.'
+      : 'Ichor does not revert a change that breaks a node, because the file has `limits.onFailure: stop`.';
   }
 
   #heldEditStatus({ message }: Hold): StatusReport {
     return {
       state: 'held',
       message: `it still has an edit that failed before: ${message}`,
-      fix: 'Correct that edit, or take it out of the file. It is not sent again as it is.',
+      fix: 'Correct that edit, or take it out of the file. Ichor does not send the same edit again.',
     };
   }
 

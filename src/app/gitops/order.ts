@@ -26,7 +26,7 @@ export function refuseUnknownNames({ first }: RolloutOrder, states: readonly Clu
   const unknown = first.find((name) => !states.some((state) => state.name === name));
   // The unknown name may belong to a file that failed to load. Later clusters then wait for it.
   if (unknown === undefined || states.some(({ spec }) => spec === undefined)) return;
-  throw new IchorError('invalid-input', `--order names ${unknown}, which is not a watched cluster`, {
+  throw new IchorError('invalid-input', `--order lists ${unknown}, which is not a watched cluster`, {
     hint: `The watched clusters are: ${states.map(({ name }) => name).join(', ')}.`,
   });
 }

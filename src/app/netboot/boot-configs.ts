@@ -80,7 +80,7 @@ export function requireConfigUrlInSignedImage(
     'invalid-input',
     `${withoutConfigUrl.name} boots with Secure Boot, but its signed image lacks the config URL ${url}`,
     {
-      hint: `Copy the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance, and \`ichor apply\` sends its config.`,
+      hint: `Copy the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance mode, and \`ichor apply\` sends its config.`,
     },
   );
 }

@@ -166,7 +166,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
       throw new IchorError(
         'invalid-input',
         isRange
-          ? `--addresses ${text} names two ranges in ${subnet}`
+          ? `--addresses ${text} specifies two ranges in ${subnet}`
           : `--addresses ${part.trim()} is not a range of addresses in ${subnet}`,
         {
           hint: 'Specify the first and last address: 10.0.4.50-10.0.4.99. For a network behind a DHCP relay, add a comma and a range with its prefix length: 10.0.9.50-10.0.9.99/24.',

@@ -66,8 +66,8 @@ function namesIn(folder: string, subfolder: string): readonly string[] {
   try {
     return readdirSync(join(folder, subfolder)).filter((name) => name.endsWith('.json'));
   } catch (reason) {
-    throw new IchorError('not-found', `${folder} is not a matchbox data folder: ${messageOf(reason)}`, {
-      hint: 'Pass the folder that matchbox uses as -data-path.',
+    throw new IchorError('not-found', `${folder} is not a matchbox data directory: ${messageOf(reason)}`, {
+      hint: 'Pass the directory that matchbox uses as -data-path.',
     });
   }
 }

@@ -30,7 +30,7 @@ export async function askNodes<T>(
     const direct = await reach.reach(node.name, 'thorough', host.signal);
     const connection = direct.kind === 'open' ? direct : ((await reach.reachThrough(node.name, host.signal)) ?? direct);
     if (connection.kind === 'closed') return { node: node.name, why: connection.reached.why };
-    if (connection.reached.kind === 'maintenance') return { node: node.name, why: 'it is in maintenance' };
+    if (connection.reached.kind === 'maintenance') return { node: node.name, why: 'it is in maintenance mode' };
 
     try {
       return { answer: await question(node, connection.session) };

@@ -123,7 +123,7 @@ export async function withKubernetes<T>(
 ): Promise<T> {
   const server = valueOf(observation.kubernetes)?.server;
   if (server === undefined)
-    throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod or claim can be listed');
+    throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod or PVC can be listed');
 
   const connector =
     environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));

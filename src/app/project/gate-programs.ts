@@ -49,7 +49,7 @@ function findProgramProblem(
   return {
     why: `${program} is not on the PATH`,
     hint: isBeside
-      ? `Write ./${program} to run the program in the cluster file's folder.`
+      ? `Write ./${program} to run the program in the cluster file's directory.`
       : 'Install the program, or specify its path.',
   };
 }

@@ -153,7 +153,7 @@ class LocalHistory implements GitHistory {
 
   clone(): GitAnswer<GitClone> {
     return answer(() => {
-      if (this.#root === undefined) throw new Error(`the folder ${this.#name} is not in a Git repository`);
+      if (this.#root === undefined) throw new Error(`the directory ${this.#name} is not in a Git repository`);
 
       const branch = this.#git('symbolic-ref', '--quiet', 'HEAD')?.replace(/^refs\/heads\//, '');
       return {
@@ -226,10 +226,10 @@ class LocalHistory implements GitHistory {
 
   /** The history of a repository that merely surrounds the folder, as one of a home directory does, says nothing about it. */
   #head(): string {
-    if (this.#root === undefined) throw new Error(`the folder ${this.#name} is not in a Git repository`);
+    if (this.#root === undefined) throw new Error(`the directory ${this.#name} is not in a Git repository`);
     const head = this.#checkedOut?.commit ?? this.#git('rev-parse', '--verify', '--quiet', 'HEAD');
     if (!head || !this.#git('ls-tree', '--name-only', head))
-      throw new Error(`the folder ${this.#name} is not committed`);
+      throw new Error(`the directory ${this.#name} is not committed`);
     return head;
   }
 

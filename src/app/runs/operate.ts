@@ -88,7 +88,10 @@ export async function operate(
   if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
   if (keep === undefined || !isKept) return result;
 
-  return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
+  const safeguard = `Keep a copy of ${cluster.secrets} off this computer. You need it to manage or restore the cluster.`;
+  const bundleFile = { what: 'cluster secrets', path: cluster.secrets, safeguard };
+
+  return { ...result, saved: [bundleFile, ...(result.saved ?? [])] };
 }
 
 function bundleFor(host: Host, cluster: Cluster, { runsWithoutSecrets }: Operation): ReturnType<typeof openBundle> {

@@ -13,7 +13,7 @@ export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {
   'told-disk': 'boots from its disk',
   'has-kernel': 'has the kernel',
   'has-image': 'has the Talos image',
-  maintenance: 'waits in maintenance for `ichor apply`',
+  maintenance: 'waits in maintenance mode for `ichor apply`',
   'has-config': 'has its config',
   installing: 'installs',
   installed: 'runs from its disk',

@@ -1,6 +1,16 @@
-/** Chooses the findings that follow a plan as its notes. A finding is left out if the plan or its question says the same. JSON has them all. */
+/**
+ * Chooses the findings that a plan's screen shows: its errors, and its notes. A finding is left out if the plan or its question says the same.
+ * JSON has them all.
+ */
 import { writeNode } from '../../lifecycle/config/index.ts';
-import { claimsErasedBy, consentToken, emptyEtcdToken, traitsOf } from '../../lifecycle/core/index.ts';
+import {
+  CHANGES_A_VOLUME,
+  claimsErasedBy,
+  consentToken,
+  emptyEtcdToken,
+  traitsOf,
+  type Plan,
+} from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { isOnlyNode } from './plan-outages.ts';
 import { isRisk } from './plan-risks.ts';
@@ -12,6 +22,30 @@ const RANKS = { error: 0, warning: 1, notice: 2 } as const;
 
 export function notesOf(input: PlanViewInput): readonly Finding[] {
   return input.plan.findings.filter((one) => one.stops !== undefined || !isStated(input, one));
+}
+
+/** The findings that refuse the run, or keep a part of the file from being applied. A person reads each of them as an error. */
+export function errorsOf(plan: Plan): readonly Finding[] {
+  return plan.findings
+    .filter((finding) => isError(plan, finding))
+    .map((finding) => {
+      const { rule, subject, message } = finding;
+
+      return { ...finding, severity: 'error', message: rule === 'would-be-refused' ? (subject ?? message) : message };
+    });
+}
+
+export function isError(plan: Plan, finding: Finding): boolean {
+  return finding.severity === 'error' || finding.stops !== undefined || refusesDespiteConsents(plan, finding);
+}
+
+/** True if a step would be refused, whatever the user consents to. */
+export function isRefusedAnyway(plan: Plan): boolean {
+  return plan.findings.some((finding) => refusesDespiteConsents(plan, finding));
+}
+
+function refusesDespiteConsents({ consents = [] }: Plan, { rule, subject, stops }: Finding): boolean {
+  return rule === 'would-be-refused' && stops === undefined && !consents.some(({ loss }) => loss === subject);
 }
 
 export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
@@ -51,6 +85,9 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
       return subject === undefined && plan.steps.some((step) => step.node === node && traitsOf(step).setsVersion);
     case 'volumes-backed-up':
       return plan.steps.some((step) => step.node === node && claimsErasedBy(step).length > 0);
+    case 'way-back':
+      // The table of erased data already says that the change is final.
+      return message.includes(CHANGES_A_VOLUME) && plan.steps.some((step) => traitsOf(step).destroys !== undefined);
     case 'node-unreachable':
       return isYetToNetboot(input, node);
     case 'node-edited':

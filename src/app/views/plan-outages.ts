@@ -44,6 +44,9 @@ export function lossText(input: Input, consent: Consent): string {
 
   const { node } = consent;
   const ms = downtimes(input).find((one) => one.node === node)?.ms;
+  if (ms === undefined && consent.action === 'interrupt')
+    return `${node} is the only control plane, so the Kubernetes API goes down if the change interrupts it`;
+
   const later = laterStages(input).filter(({ part }) => part === 'talos').length;
   const each = later === 0 ? '' : `, and again for ${counted(later, 'later upgrade')} of Talos`;
   const time = ms === Infinity ? 'until it is reinstalled' : ms ? `for about ${roughDuration(ms)}` : 'until it is back';

@@ -250,7 +250,7 @@ const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unrea
 export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
-  if (isStopped(plan)) return 'Nothing is planned, because the run would stop: see the findings.';
+  if (isStopped(plan)) return 'Nothing is planned, because Ichor would refuse the run.';
 
   const blockingFindings = barringFindings(plan);
   if (blockingFindings.some(({ rule }) => rule === 'bundle-outdated'))
@@ -258,9 +258,9 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   if (blockingFindings.some(({ rule }) => rule === 'bundle-shared'))
     return 'Nothing is planned, because another cluster has these secrets.';
   if (blockingFindings.some(({ node }) => node !== undefined))
-    return `Nothing is planned for ${named(blockingFindings)}: see the errors.`;
+    return `Nothing is planned for ${named(blockingFindings)} until its errors are fixed.`;
   if (blockingFindings.length > 0)
-    return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';
+    return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file.';
 
   if (hasUnseenChanges(plan)) return 'An encrypted file has changed. Its steps cannot be planned offline.';
 
@@ -270,9 +270,9 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
 
   const all = [...plan.findings, ...(plan.accepted ?? [])];
   if (all.some(({ rule, severity }) => NOT_IN_EFFECT.has(rule) || (rule === 'node-edited' && severity === 'warning')))
-    return 'No step is planned, but part of the cluster file is not in effect: see the findings.';
+    return 'No step is planned, but part of the cluster file is not in effect.';
   if (all.some(({ rule }) => NOT_OBSERVED.has(rule)))
-    return 'Nothing to do as far as Ichor can see: the findings say what could not be read.';
+    return 'Nothing to do as far as Ichor can see, but part of the cluster could not be read.';
 
   const matches = `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;
   const isBehind = plan.findings.some(({ rule }) => rule === 'checkout-behind');

@@ -68,6 +68,6 @@ export function timeOf(
   if (awaited.length === 0) return `about ${format(estimateMs)}`;
   const wait = `the wait for ${nodeNames(awaited)}`;
   return estimateMs === 0
-    ? `no time estimate: the run waits for ${nodeNames(awaited)} to answer`
+    ? `no time estimate, because the run waits for ${nodeNames(awaited)} to answer`
     : `about ${format(estimateMs)}, plus ${wait}`;
 }

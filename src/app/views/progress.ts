@@ -87,9 +87,9 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-failed':
       return set('failed', event.message);
     case 'step-replanned':
-      return set('waiting', `planned again: ${event.why}`);
+      return set('waiting', `replanned: ${event.why}`);
     case 'step-blocked':
-      return set('blocked', `not run: step ${event.by} was not done`);
+      return set('blocked', 'skipped');
     case 'condition':
       return isConditionUnmet(event.condition) || progress.troubles.has(event.condition.name)
         ? { ...progress, troubles: new Map(progress.troubles).set(event.condition.name, event.condition) }

@@ -35,9 +35,9 @@ export function describeEvent(event: RunEvent, { troubles, steps }: Progress, is
     case 'step-skipped':
       return `already done: ${event.evidence}`;
     case 'step-replanned':
-      return `planned again: ${event.why}`;
+      return `replanned: ${event.why}`;
     case 'step-blocked':
-      return `not run: step ${event.by} was not done`;
+      return `skipped, because the step ${event.by} did not finish`;
     case 'step-failed':
       return `FAILED: ${withoutPrefix(event.message, event.node)}${event.hint === undefined ? '' : ` — ${event.hint}`}`;
     case 'condition':

@@ -1,6 +1,6 @@
 /** Builds the progress board: one row per node, with its activity and elapsed time. */
 import { groupBy, nodeNames, replaceNodeName } from '../../base/node-names.ts';
-import { shownActions } from '../../lifecycle/core/index.ts';
+import { outcomeOf, shownActions } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
 import { CLUSTER_ROW, type Progress, type StepProgress } from './progress.ts';
 
@@ -11,9 +11,6 @@ export interface BoardRow {
   /** Time since the node's first step, including waits. */
   readonly ms?: number;
 }
-
-/** A finished row keeps its last results. */
-const MAX_RESULTS = 2;
 
 /** Sort order of step states, most important first. */
 export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, unproven: 4, done: 4 } as const;
@@ -28,11 +25,19 @@ export function boardRows(progress: Progress, now: number): readonly BoardRow[] 
       const end = isRunning ? now : Math.max(...steps.map(({ until = 0 }) => until));
       return { names: [name], ...row, ms: starts.length === 0 ? undefined : Math.max(0, end - Math.min(...starts)) };
     });
+  if (passesAfterRevert(progress))
+    rows.push({ names: [CLUSTER_ROW], state: 'done', text: 'the pod test passed after the revert' });
+
   const unmet = progress.isOver ? undefined : [...progress.troubles.values()].find(({ state }) => state === 'failed');
 
   return unmet === undefined
     ? rows
     : [...rows, { names: ['health'], state: 'working', text: `waiting for ${conditionText(unmet)}` }];
+}
+
+/** The cluster's own row shows only the failure that has led to the revert. */
+function passesAfterRevert({ steps }: Progress): boolean {
+  return [...steps].some(([id, { state }]) => id.startsWith('repeat/probe-pods/') && state === 'done');
 }
 
 /** Merges rows that differ only in the node name, keeping the longest elapsed time. */
@@ -69,16 +74,18 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
   return { state: 'waiting', text: current.text || waitText(progress, current) };
 }
 
-/** What the steps that the plan has shown for this row have achieved. The evidence of a mere wait may be stale, such as "waits for its CNI". */
+/** The row's main result: its upgrade, or else the last thing that it achieved. The evidence of a mere wait may be stale, such as "waits for its CNI". */
 function doneText(steps: readonly StepProgress[]): string {
-  if (steps.some(({ isRevert }) => isRevert === true)) return 'the change was taken back';
+  if (steps.some(({ isRevert }) => isRevert === true)) return 'the change was reverted';
 
   const shown = steps.filter(({ step, finished }) => {
     if (step === undefined) return false;
     return shownActions(step).length > 0 || (finished !== undefined && step.node !== undefined);
   });
 
-  return [...new Set(shown.map(({ text }) => text))].slice(-MAX_RESULTS).join('; ') || 'done';
+  const upgrade = shown.findLast(({ step }) => step?.node !== undefined && outcomeOf(step).change === 'upgrade');
+
+  return (upgrade ?? shown.at(-1))?.text || 'done';
 }
 
 function waitText({ steps }: Progress, { step }: StepProgress): string {

@@ -1,5 +1,5 @@
 /** Shortens a run's ending by what its screen has said already, and gives it one last hint with all missing consents. JSON keeps the whole. */
-import { notesOf } from '../../app/views/plan-notes.ts';
+import { errorsOf, notesOf } from '../../app/views/plan-notes.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import {
   barringFindings,
@@ -10,9 +10,12 @@ import {
   pendingDifferences,
   PlanRefused,
   refusalOf,
+  traitsOf,
   type RunResult,
+  type Step,
 } from '../../lifecycle/core/index.ts';
 import type { ShownPlan } from './show-plan.ts';
+import { fixAndRetryText, withAdviceLast } from '../terminal/plan-errors.ts';
 import type { Said } from '../terminal/said.ts';
 
 type Words = Pick<RunResult, 'message'> & { readonly hint: string | undefined };
@@ -48,11 +51,15 @@ function forFailedSteps({ outcomes, error: ended, message, hint = '' }: RunResul
   );
 
   return {
-    message: worst
-      ? message.replace(worst.error.message, () => `a step failed on ${namesOf([worst])}, see above`)
-      : message,
+    message: worst ? message.replace(worst.error.message, () => failedStepText(worst.step)) : message,
     hint: [...moreHints, hint].join('\n').trim() || undefined,
   };
+}
+
+function failedStepText(step: Step): string {
+  if (traitsOf(step).testsChanges === true) return 'the pod test did not pass';
+
+  return step.node === undefined ? 'a cluster-wide step failed' : `a step failed on ${step.node}`;
 }
 
 function forPlan(result: RunResult, { shown, lacksApproval }: Screen): Words | undefined {
@@ -72,18 +79,24 @@ function forMissingConsents({ required, tokens }: MissingConsents, shown: ShownP
 
   const toCopy = consentsToCopy(tokens);
   const flags = confirmText(toCopy, lacksApproval ? '--yes' : '');
-  const lead = ways.length === 0 ? 'If you want that' : 'To continue anyway';
-  const last = toCopy.length === 0 ? [] : [`${lead}, run it again with ${flags}.`];
+  const lead = ways.length === 0 ? 'To give it' : 'To continue anyway';
+  const last = toCopy.length === 0 ? [] : [`${lead}, run the command again with ${flags}.`];
 
   return { message: 'the plan needs your consent', hint: [...ways, ...last].join(' ') || undefined };
 }
 
-/** The notes have said why the plan stops, with their hints. */
-function forRefusal({ plan, error }: RunResult, shown: ShownPlan): Words | undefined {
+/** The screen has begun with the errors that stop the plan. */
+function forRefusal({ plan, error, outcomes }: RunResult, shown: ShownPlan): Words | undefined {
   if (plan === undefined || !(error instanceof PlanRefused)) return undefined;
   if (!shown.plan.findings.some(({ stops }) => stops !== undefined) && refusalOf(plan) !== undefined) return undefined;
 
-  return { message: 'the plan cannot run, as its notes say', hint: undefined };
+  const errors = errorsOf(shown.plan);
+  if (errors.length === 0) return undefined;
+
+  return {
+    message: outcomes.length === 0 ? 'Ichor refused the plan and changed nothing' : 'Ichor refused the rest of the run',
+    hint: refusalOf(shown.plan) === undefined ? fixAndRetryText(errors) : withAdviceLast(errors).advice,
+  };
 }
 
 function forError({ message, hint, reason }: RunResult, shown: ShownPlan): Words | undefined {
@@ -93,10 +106,9 @@ function forError({ message, hint, reason }: RunResult, shown: ShownPlan): Words
   const isShown = barringFindings(shown.plan).some((one) => one.message === error.message && one.hint === hint);
   if (!isShown) return undefined;
 
-  return {
-    message: message.replace(error.message, `the plan has an error [${error.rule}], see above`),
-    hint: undefined,
-  };
+  const unapplied = `an error keeps ${error.node ?? 'the cluster'} from matching the file [${error.rule}]`;
+
+  return { message: message.replace(error.message, () => unapplied), hint: fixAndRetryText(errorsOf(shown.plan)) };
 }
 
 function forPendingChanges({ plan, message, reason }: RunResult, shown: ShownPlan): Words | undefined {
@@ -111,6 +123,8 @@ function forPendingChanges({ plan, message, reason }: RunResult, shown: ShownPla
   return {
     message,
     hint:
-      tokens.length === 0 ? 'The plan above says why.' : `To apply the rest, run it again with ${confirmText(tokens)}.`,
+      tokens.length === 0
+        ? '`ichor plan` shows why these changes are waiting.'
+        : `To apply the rest, run the command again with ${confirmText(tokens)}.`,
   };
 }

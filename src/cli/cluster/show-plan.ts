@@ -1,6 +1,9 @@
-/** The one place that lays out a plan for a person: first the plan, then its notes as one list. A question or a last hint may follow. */
+/**
+ * The one place that lays out a plan for a person: its errors, the plan, and then its notes as one list. A question or the advice on the
+ * errors may follow.
+ */
 import { withoutAskedFlags } from '../../app/views/asked-consents.ts';
-import { notesOf } from '../../app/views/plan-notes.ts';
+import { errorsOf, isError, notesOf } from '../../app/views/plan-notes.ts';
 import { GivenConsents, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
 import { RULES } from '../../reference/rules/rules.ts';
 import { fileFindings } from '../../render/configured.ts';
@@ -9,6 +12,7 @@ import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, printProse, say, stderrColours, stdoutColours } from '../output.ts';
 import { groupFindings } from '../../app/views/merged-findings.ts';
+import { renderAdvice, renderErrors, withAdviceLast } from '../terminal/plan-errors.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { renderNotes, renderPlan } from '../terminal/plan.ts';
 import type { Said } from '../terminal/said.ts';
@@ -29,20 +33,25 @@ interface Preview {
   readonly remarks?: readonly string[];
 }
 
-/** Prints a plan that is not about to run. The plan goes to stdout, and its notes to stderr. */
+/** Prints a plan that is not about to run. The plan goes to stdout, and its errors and notes to stderr. */
 export function printPreview(
   context: IchorContext,
   flags: PlanViewFlags,
   shown: ShownPlan,
   { text, more = [], remarks = [] }: Preview = {},
 ): void {
-  printProse(context, [text ?? planText(context, context.process.stdout, flags, shown), ...more].join('\n\n'));
+  const plan = [text ?? planText(context, context.process.stdout, flags, shown), ...more].filter(Boolean).join('\n\n');
+  const notes = [notesText(context, takeNotes(context, shown)) ?? [], remarks].flat().join('\n');
+  const errors = errorsOf(shown.plan);
+  const closing = errors.length > 0 && (plan !== '' || notes !== '') ? withAdviceLast(errors) : undefined;
 
-  const after = [notesText(context, takeNotes(context, shown)) ?? [], remarks].flat();
-  if (after.length > 0) say(context, `\n${after.join('\n')}`);
+  if (errors.length > 0) say(context, `${errorsText(context, closing?.errors ?? errors)}${plan === '' ? '' : '\n\n'}`);
+  if (plan !== '') printProse(context, plan);
+  if (notes !== '') say(context, `\n${notes}`);
+  if (closing !== undefined) say(context, `\n${renderAdvice(closing.advice, columnsOf(context.process.stderr))}`);
 }
 
-/** Returns a function that prints the plans of a run. It prints no plan twice in a row, and no note twice. */
+/** Returns a function that prints the plans of a run. It prints no plan twice in a row, and no error or note twice. */
 export function createPlanPrinter(
   context: IchorContext,
   flags: PlanViewFlags,
@@ -50,22 +59,23 @@ export function createPlanPrinter(
 ): (shown: ShownPlan) => void {
   let last: string | undefined;
   const noted: Finding[] = [];
+  const isNew = (finding: Finding): boolean =>
+    !noted.some((other) => isSame(finding, other) && finding.node === other.node);
 
   return (given) => {
     const shown = given.willAsk === true ? { ...given, plan: withoutAskedFlags(given.plan) } : given;
     const text = planText(context, context.process.stderr, flags, shown);
-    if (text === last) return;
+    const isRefused = refusalOf(shown.plan) !== undefined;
+    if (text === last && !isRefused) return;
 
-    const notes = takeNotes(context, shown).filter(
-      (one) => one.stops !== undefined || !noted.some((other) => isSame(one, other) && one.node === other.node),
-    );
-    noted.push(...notes);
-    for (const { message, hint = '', node } of notes) said?.add(`${message}. ${hint}`, node);
+    // A refused plan has no steps to show, and the run's ending gives the advice.
+    const errors = isRefused ? withAdviceLast(errorsOf(shown.plan)).errors : errorsOf(shown.plan).filter(isNew);
+    const notes = takeNotes(context, shown).filter(isNew);
+    noted.push(...errors, ...notes);
+    for (const { message, hint = '', node } of [...errors, ...notes]) said?.add(`${message}. ${hint}`, node);
 
-    // The notes say why none of these steps will run.
-    const isRefused = shown.plan.steps.length > 0 && refusalOf(shown.plan) !== undefined;
-    const parts = [isRefused ? [] : text, notesText(context, notes) ?? []].flat();
-    say(context, `${last === undefined ? '' : '\n'}${parts.join('\n\n')}\n\n`);
+    const parts = [errorsText(context, errors), isRefused ? '' : text, notesText(context, notes)].filter(Boolean);
+    if (parts.length > 0) say(context, `${last === undefined ? '' : '\n'}${parts.join('\n\n')}\n\n`);
     last = text;
   };
 }
@@ -100,6 +110,13 @@ function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFl
   });
 }
 
+function errorsText(context: IchorContext, errors: readonly Finding[]): string {
+  return renderErrors(context.redactor.redactJson(errors), {
+    colours: stderrColours(context),
+    columns: columnsOf(context.process.stderr),
+  });
+}
+
 /** Also takes the warnings that are no findings. */
 function notesText(context: IchorContext, findings: readonly Finding[]): string | undefined {
   const warnings = [...new Set(context.fileWarnings?.others.splice(0))];
@@ -113,10 +130,14 @@ function notesText(context: IchorContext, findings: readonly Finding[]): string 
 /** The plan's notes, and the file's warnings that have waited for them. Those wait no longer. */
 function takeNotes({ fileWarnings }: IchorContext, shown: ShownPlan): readonly Finding[] {
   const printed = fileWarnings?.found.filter(fileWarnings.isPrinted) ?? [];
-  const ofPlan = notesOf(shown).filter((one) => one.stops !== undefined || !isIn(one, printed));
-  const waiting = fileWarnings?.waiting.splice(0).filter((one) => !isIn(one, ofPlan)) ?? [];
+  const errors = shown.plan.findings.filter((one) => isError(shown.plan, one));
+  const ofPlan = notesOf(shown).filter((one) => !errors.includes(one) && !isIn(one, printed));
+  const waiting = fileWarnings?.waiting.splice(0).filter((one) => !isIn(one, [...errors, ...ofPlan])) ?? [];
 
-  return [...ofPlan.map((one) => asInCheck(one, shown.cluster)), ...waiting];
+  // A warning under the rule that stops the run would give the reason a second time.
+  const stopping = new Set(errors.flatMap(({ rule, stops }) => (stops === undefined ? [] : rule)));
+
+  return [...ofPlan.map((one) => asInCheck(one, shown.cluster)), ...waiting].filter(({ rule }) => !stopping.has(rule));
 }
 
 /** Counts the file's warnings that only `check` prints, as `check` counts them. */
@@ -140,8 +161,8 @@ function isSame(left: Finding, right: Finding): boolean {
 
 /** A plan has the file's notices about its steps as warnings. A person reads them under the name that `check` gives them. */
 function asInCheck(finding: Finding, cluster: Cluster): Finding {
-  const { severity, stops, rule } = finding;
-  if (severity !== 'warning' || stops !== undefined || RULES.get(rule)?.about !== 'file') return finding;
+  const { severity, rule } = finding;
+  if (severity !== 'warning' || RULES.get(rule)?.about !== 'file') return finding;
 
   const isNotice = fileFindings(cluster).some((one) => one.severity === 'notice' && isSame(one, finding));
   return isNotice ? { ...finding, severity: 'notice' } : finding;

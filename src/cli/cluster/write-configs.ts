@@ -113,7 +113,7 @@ function withWriteError<Result>(path: string, step: () => Result): Result {
     return step();
   } catch (cause) {
     throw new IchorError('invalid-input', `${path} cannot be written: ${messageOf(cause)}`, {
-      hint: `Check that the folder ${dirname(path)} exists and can be written to.`,
+      hint: `Check that the directory ${dirname(path)} exists and can be written to.`,
       cause,
     });
   }

@@ -241,7 +241,7 @@ test.each<[string, Files, string]>([
   ['topf', KEY_BY_FLAG, 'Flux decrypts with the Secret sops-age'],
   ['topf', without('greeter'), 'which the repository lacks'],
   ['talhelper', without('prometheus-operator-crds'), 'cilium needs the CRD of ServiceMonitor'],
-  ['topf', { ...EXAMPLE, ...OWN_DNS, 'helmfile.yaml': templated(NAMES) }, "belongs to Talos' own CoreDNS"],
+  ['topf', { ...EXAMPLE, ...OWN_DNS, 'helmfile.yaml': templated(NAMES) }, 'belongs to the CoreDNS of Talos'],
   ['topf', { ...EXAMPLE, 'helmfile.yaml': templated(['coredns', 'cilium']) }, 'Ichor waits for each release'],
   ['topf', without('sops-age'), 'Flux decrypts with the Secret sops-age'],
 ])('import %s exits with 0, and prints and marks what `check` repeats: %#', async (importer, files, finding) => {

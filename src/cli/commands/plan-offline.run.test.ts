@@ -56,7 +56,7 @@ test('changed and removed settings become steps, and the exit code signals pendi
 
   expect(code).toBe(2);
   expect(stdout).toContain('change the network of w-1: ');
-  expect(stdout).toContain('pods, disruption budgets, storage');
+  expect(stdout).toContain('pods, PodDisruptionBudgets, storage');
   expect(stdout).toContain('without machine.sysctls.vm.swappiness, machine.sysctls.vm.max_map_count = 262144');
 });
 

@@ -51,7 +51,7 @@ const DRAIN_UNCHECKED_NOTICE = {
   severity: 'notice',
   rule: 'drain-unknown',
   message:
-    'pods, disruption budgets, storage and staged configs were not checked: plan against the cluster to see what would block a drain',
+    'pods, PodDisruptionBudgets, storage and staged configs were not checked. Plan against the cluster to see what would block a drain',
 } as const;
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {

@@ -19,7 +19,7 @@ export function withSimulatedInstallDisks(context: IchorContext, cluster: Cluste
 
     say(
       context,
-      `A sample WWID selects the install disk of ${node.name}. Its selector matches any disk, and its volumes need a second one: an installed node runs like that, but a real install is refused until \`install.disk\` names one disk.`,
+      `A sample WWID selects the install disk of ${node.name}. Its selector matches any disk, and its volumes need a second one: an installed node runs like that, but a real install is refused until \`install.disk\` selects one disk.`,
     );
 
     return { ...node, install: { ...node.install, disk: { wwid: system.wwid } } };

@@ -25,7 +25,7 @@ export async function runRestore(this: IchorContext, flags: RestoreFlags, locati
   if (location === undefined || flags.time !== undefined || flags.history !== undefined)
     throw new IchorError(
       'invalid-input',
-      location === undefined ? 'say what to restore' : '--time and --history need --volumes',
+      location === undefined ? 'specify what to restore' : '--time and --history need --volumes',
       {
         hint: '`ichor restore BACKUP` restores etcd, and `ichor restore --volumes NAMESPACE/NAME` the files of a PVC. `ichor backup list` shows the backups.',
       },
@@ -54,9 +54,13 @@ export async function runRestore(this: IchorContext, flags: RestoreFlags, locati
 
 function runVolumeRestore(context: IchorContext, flags: RestoreFlags, location: string | undefined): Promise<void> {
   if (location !== undefined || flags.rehearse)
-    throw new IchorError('invalid-input', `--volumes takes ${flags.rehearse ? 'no --rehearse' : 'no file of etcd'}`, {
-      hint: 'Separate several PVCs by commas. --time and --history choose the backup, and --dry-run shows the plan.',
-    });
+    throw new IchorError(
+      'invalid-input',
+      `--volumes takes ${flags.rehearse ? 'no --rehearse' : 'no etcd backup file'}`,
+      {
+        hint: 'Separate several PVCs by commas. --time and --history choose the backup, and --dry-run shows the plan.',
+      },
+    );
 
   const time = flags.time === undefined ? undefined : parseBackupTime(flags.time);
   const selection = { volumes: flags.volumes ?? [], time, histories: flags.history };
@@ -73,7 +77,7 @@ async function unpackFiles(
   const file = archive?.manifest.clusterFile;
   if (archive === undefined || file === undefined)
     throw new IchorError('not-found', `there is no cluster file here, and ${path} does not contain one`, {
-      hint: 'Run this in the folder with the cluster file and its secrets bundle, or specify the file with --file.',
+      hint: 'Run this in the directory with the cluster file and its secrets bundle, or specify the file with --file.',
     });
 
   const written = await unpackProject(archive, context.cwd);

@@ -18,7 +18,7 @@ export const rotateCommand = buildCommand<
   loader: runs((operations, { dropOld }, secret) => {
     if (dropOld && secret !== 'secrets-key')
       throw new IchorError('invalid-input', `--drop-old is for secrets-key, not for ${secret}`, {
-        hint: 'Every other rotation drops the old secret by itself.',
+        hint: 'Every other rotation drops the old secret automatically.',
       });
     return operations.rotate({ secret, dropsOld: dropOld });
   }),

@@ -17,7 +17,7 @@ test('a plan explains how to boot the machines it waits for, and groups machines
   const text = renderFirstBoot(nodes, new Set(['cp-1', 'cp-2', 'w-1']), COLOURS) ?? '';
 
   expect(text.split('\n').slice(0, 3)).toEqual([
-    'How to boot the other machines into maintenance:',
+    'How to boot the other machines into maintenance mode:',
     'cp-1 cp-2',
     '  first boot from a USB stick (ichor image usb NODE), else from the network (PXE) (ichor export netboot)',
   ]);

@@ -26,7 +26,7 @@ export function renderFirstBoot(
   if (groups.size === 0) return undefined;
 
   return [
-    'How to boot the other machines into maintenance:',
+    'How to boot the other machines into maintenance mode:',
     ...[...groups].map(([advice, names]) => `${colours.bold(nodeNames(names))}\n${advice}`),
   ].join('\n');
 }

@@ -1,16 +1,16 @@
 /** Builds the command that a dry run suggests for running its plan. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { consentsToCopy, consentTokens, isStopped, openConsentTokens, type Plan } from '../../lifecycle/core/index.ts';
-import { isRefusedAnyway } from './plan.ts';
+import { consentsToCopy, consentTokens, openConsentTokens, type Plan } from '../../lifecycle/core/index.ts';
+import { errorsOf } from '../../app/views/plan-notes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
 
 /**
- * `words` holds the dry run's arguments. The command is the last line of the result. Returns undefined if the plan is empty or would be
- * refused even with consents. If a consent would let the run break a node, the safe way takes the place of the command.
+ * `words` holds the dry run's arguments. The command is the last line of the result. Returns undefined if the plan is empty or has an
+ * error. If a consent would let the run break a node, the safe way takes the place of the command.
  */
 export function renderSuggestedCommand(words: readonly string[], plan: Plan): string | undefined {
-  if (plan.steps.length === 0 || isStopped(plan) || isRefusedAnyway(plan)) return undefined;
+  if (plan.steps.length === 0 || errorsOf(plan).length > 0) return undefined;
 
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);
   const harmful = missing.filter(({ loss }) => plan.findings.some((one) => isRisk(one) && one.message === loss));

@@ -122,7 +122,7 @@ function describeStandalone({ standalone, unanswered = [] }: NetbootSummary): re
 }
 
 const IPXE_INSTALL_HINT =
-  'Install the Debian package ipxe (for ARM64 since Debian 13), or download iPXE from https://ipxe.org and pass its folder with --ipxe.';
+  'Install the Debian package ipxe (for ARM64 since Debian 13), or download iPXE from https://ipxe.org and pass its directory with --ipxe.';
 const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
   bios: 'BIOS without iPXE',
   'uefi-x64': 'UEFI',

@@ -4,7 +4,7 @@ import { actsOn, settingDiffs } from '../../app/views/setting-diff.ts';
 import { namesIn } from '../../app/views/plan-view-input.ts';
 import { withoutPrefix } from '../../app/views/progress.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { INSTALL_ONLY, TAINTS_IN_EFFECT } from '../../lifecycle/apply/index.ts';
+import { INSTALL_ONLY, NODE_HAS_ERROR, TAINTS_IN_EFFECT, VOLUME_NOT_READY } from '../../lifecycle/apply/index.ts';
 import {
   barringFindings,
   confirmText,
@@ -24,9 +24,11 @@ export function renderPending(screen: PlanScreen): readonly string[] {
   const textOf = (pending: NodeDifference): string =>
     [`: ${reasonText(screen, pending)}`, ...pendingLines(screen, pending).map((line) => `  ${line}`)].join('\n');
 
-  const left = [...groupBy(pendingDifferences(screen.plan), textOf)].map(
+  const unexplained = pendingDifferences(screen.plan).filter((pending) => !isExplainedByError(screen, pending));
+  const left = [...groupBy(unexplained, textOf)].map(
     ([text, alike]) => `${screen.colours.bold(`${titleOf(screen, alike[0])} on ${namesOf(screen, alike)}`)}${text}`,
   );
+
   return [...left, ...renderHeld(screen)];
 }
 
@@ -39,8 +41,8 @@ function titleOf({ plan }: PlanScreen, { cost, isNotInEffect, isWaiting }: NodeD
   return isNotInEffect ? 'Not in effect' : 'Not changed';
 }
 
-function reasonText(screen: PlanScreen, { node, why, cost, confirm = [] }: NodeDifference): string {
-  if (cost === undefined) return repeatsError(screen, node, why) ? 'see the error below' : why;
+function reasonText(screen: PlanScreen, { why, cost, confirm = [] }: NodeDifference): string {
+  if (cost === undefined) return why;
 
   const asked = screen.willAsk === true ? (screen.plan.consents ?? []).map(consentToken) : [];
   return confirm.every((token) => asked.includes(token)) ? cost : `${cost} (${confirmText(confirm)})`;
@@ -64,9 +66,15 @@ function pendingLines(screen: PlanScreen, { node, differences }: NodeDifference)
   );
 }
 
-/** True if the reason is an error that is among the notes. */
-function repeatsError({ plan }: PlanScreen, node: string, why: string): boolean {
-  return barringFindings(plan).some((one) => one.node === node && why.startsWith(withoutPrefix(one.message, node)));
+/** True if the change waits only because of an error that the screen already shows. */
+function isExplainedByError({ plan }: PlanScreen, { node, why, cost }: NodeDifference): boolean {
+  const errors = barringFindings(plan).filter((error) => error.node === node);
+  if (cost !== undefined || errors.length === 0) return false;
+
+  return (
+    [NODE_HAS_ERROR, VOLUME_NOT_READY].includes(why) ||
+    errors.some(({ message }) => why.startsWith(withoutPrefix(message, node)))
+  );
 }
 
 /** Paragraphs about differences that do not count as drift. */

@@ -52,7 +52,7 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
   return [
     ...section(colours.red('Data that will be erased'), withFittingNotes(erased, columns)),
     ...(facts.length === 0 ? [] : [facts.join('\n')]),
-    ...section('Gates, for each node that goes down', risks.gates.flatMap(gateRows)),
+    ...section('Gates for each node that goes down', risks.gates.flatMap(gateRows)),
     ...renderOpenConsents(screen),
     ...section('Confirmed', risks.givenConsents),
   ];

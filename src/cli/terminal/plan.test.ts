@@ -71,10 +71,9 @@ test('an empty plan is reported as a success only if no node was left out or unr
   const text = (findings: Plan['findings']) => render({ ...empty, findings });
 
   expect(text([])).toBe('Nothing to do: every node matches the file.');
-  expect(text(about('error', 'foreign-node'))).toBe('Nothing is planned for cp-1: see the errors.');
-  expect(text([{ severity: 'error', rule: 'node-unnamed', message: '…' }])).toMatch(
-    /^Nothing to do on .*: see the errors\.$/,
-  );
+  // The errors are printed on their own, and say it all.
+  expect(text(about('error', 'foreign-node'))).toBe('');
+  expect(text([{ severity: 'error', rule: 'node-unnamed', message: '…' }])).toBe('');
   expect(text(about('warning', 'config-unread'))).toContain('the config of cp-1 could not be read');
 });
 
@@ -147,7 +146,7 @@ test('a plan that only waits for a node says why it has no duration', () => {
     args: { isOpenEnded: true },
   });
 
-  expect(render({ ...EMPTY, steps: [step] })).toContain('No time estimate: the run waits for cp-1 to answer.');
+  expect(render({ ...EMPTY, steps: [step] })).toContain('No time estimate, because the run waits for cp-1 to answer.');
 });
 
 test.each(['etcd-no-way-back', 'config-no-way-back'] as const)('a dry run with %s ends with the safe way', (rule) => {

@@ -1,6 +1,6 @@
 /** Renders the parts of a plan's screen: the plan with its changes, risks and duration, its notes, and the flag with all its consents. */
 import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
-import { worstFirst } from '../../app/views/plan-notes.ts';
+import { errorsOf, isRefusedAnyway, worstFirst } from '../../app/views/plan-notes.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { renderNoteList } from './findings.ts';
 import { sizeOf, timeOf } from '../../app/views/plan-view-input.ts';
@@ -12,7 +12,6 @@ import {
   lacksSeveralConsents,
   openConsentTokens,
   refusalOf,
-  type Plan,
 } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
@@ -22,13 +21,17 @@ import { wrapText } from './wrap.ts';
 import { laterStages, totalEstimateMs } from '../../app/views/plan-stages.ts';
 import { capitalised } from '../../base/capitalised.ts';
 
+/** The result is empty for a plan that has nothing to say beyond its errors. */
 export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns } = screen;
   if (screen.isApprovedStage === true && isVerbose !== true) return wrapText(renderStage(screen), columns);
 
+  // No consent helps a plan that is refused, so the changes that wait for one are left out.
+  if (plan.steps.length === 0 && refusalOf(plan) !== undefined) return '';
+
   const pending = renderPending(screen);
   const checked = renderWarningCount(screen);
-  const isExplained = pending.length > 0 && (!isStopped(plan) || plan.held !== undefined);
+  const isExplained = pending.length > 0 || errorsOf(plan).length > 0;
   const parts =
     plan.steps.length === 0
       ? [
@@ -85,26 +88,19 @@ export function renderNotes(
   return items.length === 0 ? undefined : wrapText(['Notes', ...items].join('\n'), columns);
 }
 
-/** One flag with all that the plan lacks. Undefined if a single row of the plan has that flag already. */
+/** One flag with all that the plan lacks. Undefined if a single row of the plan has that flag already, or if an error must be fixed first. */
 export function renderAllConsents({ plan }: Pick<PlanScreen, 'plan'>): string | undefined {
   const tokens = consentsToCopy(openConsentTokens(plan));
   const kinds = new Set(tokens.map((token) => token.split(':', 1)[0]));
   const isSpread = lacksSeveralConsents(plan) || kinds.size > 1;
-  if (!isSpread || tokens.length === 0 || isStopped(plan)) return undefined;
+  if (!isSpread || tokens.length === 0 || errorsOf(plan).length > 0) return undefined;
 
-  return `For all of it in one run: --confirm ${tokens.map(shellWord).join(',')}`;
-}
-
-/** True if a step would be refused, whatever the user consents to. */
-export function isRefusedAnyway({ findings, consents = [] }: Plan): boolean {
-  return findings.some(
-    ({ rule, subject, stops }) =>
-      rule === 'would-be-refused' && stops === undefined && !consents.some(({ loss }) => loss === subject),
-  );
+  return `To apply everything in one run, add: --confirm ${tokens.map(shellWord).join(',')}`;
 }
 
 function renderTime({ plan, cluster, isVerbose }: PlanScreen): string {
-  if (refusalOf(plan) !== undefined || isRefusedAnyway(plan)) return 'This plan cannot run now: see the findings.';
+  if (refusalOf(plan) !== undefined || isRefusedAnyway(plan)) return 'This plan cannot run yet.';
+
   const time = isVerbose === true ? sizeOf(plan) : capitalised(timeOf(plan, roughDuration));
   const { length } = laterStages({ plan, cluster });
   const total = roughDuration(totalEstimateMs({ plan, cluster }));

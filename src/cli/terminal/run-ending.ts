@@ -18,8 +18,9 @@ export interface EndingView {
 }
 
 export function renderEnding(result: RunResult, view: EndingView): string {
-  const { exit, message, hint, conditions, hasBreak, saved = [] } = result;
+  const { exit, message, conditions, hasBreak, saved = [] } = result;
   const { colours, nodes } = view;
+  const hint = hintWithoutSafeguard(result);
 
   // Skip a failed condition that the result message already quotes. After a break, passed checks would read as the verdict.
   const others = conditions.filter((condition) =>
@@ -34,20 +35,25 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const causes = isEnded ? result.causes?.filter(({ rule }) => rule !== 'setting-stays') : [];
   const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
 
-  // A step that refuses gives the whole reason. The health of the unfinished cluster would be a false lead.
-  const isRefusedByStep = exit === 4 && result.outcomes.some(({ kind }) => kind === 'failed');
+  // A refusal gives the whole reason. The health of the unfinished cluster would be a false lead.
+  const isRefused =
+    exit === 4 && (result.outcomes.length === 0 || result.outcomes.some(({ kind }) => kind === 'failed'));
+
+  // A path stays on one line, so that it can be copied.
+  const files = saved.map(({ what, path }) => `Saved ${what}: ${path}`);
   const undone = undoneText(result.undone);
 
   return [
-    ...(isRefusedByStep ? [] : renderConditions(others, colours, causes)),
+    ...(isRefused ? [] : renderConditions(others, colours, causes)),
+    // A failure ends with its hint.
+    ...(isEnded ? [] : files),
     `${word}: ${message}`,
     ...(exit === 0 && view.isUnchanged === true ? ['  Nothing was changed: the plan has no steps.'] : []),
     ...(state === undefined ? [] : [`  ${state}`]),
     ...(hint === undefined ? [] : [`  hint: ${hint}`]),
-    // A path stays on one line, so that it can be copied.
-    ...saved.map(({ what, path }) => `Saved ${what}: ${path}`),
+    ...(isEnded ? files : []),
     ...(isEnded ? (result.applications ?? []).map(applicationLine) : []),
-    ...suggestNextCommands(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
+    ...nextLines(result, view.flags),
     ...(undone === undefined ? [] : [undone]),
   ].join('\n');
 }
@@ -55,6 +61,22 @@ export function renderEnding(result: RunResult, view: EndingView): string {
 function applicationLine({ name, url, unready }: NonNullable<RunResult['applications']>[number]): string {
   if (unready === undefined) return `Open ${name}: ${url}`;
   return `${name} is not reachable yet${url === undefined ? '' : ` at ${url}`}: ${unready}`;
+}
+
+/** The safeguard is printed under "Next:" instead. */
+function hintWithoutSafeguard({ hint, safeguard }: RunResult): string | undefined {
+  const lines = hint?.split('\n').filter((line) => line !== safeguard);
+
+  return lines?.join('\n') || undefined;
+}
+
+/** A run ends with one "Next:". The instructions that protect data come first, and are given after a failure too. */
+function nextLines(result: RunResult, flags = ''): readonly string[] {
+  const safeguards = [result, ...(result.saved ?? [])].flatMap(({ safeguard }) => safeguard ?? []);
+  const commands = suggestNextCommands(result).map((next) => (next.startsWith('ichor ') ? `${next}${flags}` : next));
+  const items = [...safeguards, ...commands];
+
+  return items.length > 1 ? ['Next:', ...items.map((item) => `  ${item}`)] : items.map((item) => `Next: ${item}`);
 }
 
 /** Suggests the next commands. After a failure, the hint does that. */

@@ -66,8 +66,10 @@ export class RunLog {
   #newsOf(event: RunEvent, progress: Progress): string | undefined {
     const { node } = event;
     // The run's ending gives the hint of a failure.
-    if (event.kind === 'step-failed')
-      return `FAILED: ${this.#tell(withoutPrefix(event.message, node), node) || 'see above'}`;
+    if (event.kind === 'step-failed') {
+      const reason = this.#tell(withoutPrefix(event.message, node), node);
+      return reason === '' ? 'FAILED' : `FAILED: ${reason}`;
+    }
 
     const text = isWorthShowing(event) ? describeEvent(event, progress, false) : undefined;
     if (text === undefined) return undefined;

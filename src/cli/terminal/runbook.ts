@@ -125,7 +125,7 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
     `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${commandSnippet('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
     `**Look at its console.**\n${list(symptoms(node))}`,
     `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
-    `**After an upgrade, boot the previous image.** This loses nothing. In Talos' boot menu choose the other entry that has only a version, never one that says "Reset". The choice holds for one boot: ${commandSnippet('rollback', node)} then makes it the default. Take the change out of the cluster file too.`,
+    `**After an upgrade, boot the previous image.** This loses nothing. In the Talos boot menu choose the other entry that has only a version, never one that says "Reset". The choice holds for one boot: ${commandSnippet('rollback', node)} then makes it the default. Take the change out of the cluster file too.`,
     `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
   ];
 }
@@ -137,8 +137,8 @@ function symptoms({ proxmox, boot, power }: NodeSpec): readonly string[] {
   ];
   return [
     ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
-    `Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk ${power?.netboot === true ? 'before it' : 'first'}.`,
-    "Talos' dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.",
+    `Talos says that it is already installed and was booted from other boot media. Remove that media, or put the disk ${power?.netboot === true ? 'before it' : 'first'}.`,
+    'The Talos dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.',
     ...(proxmox === undefined
       ? ['Its mainboard or network card is new: do not wipe it, and see the last section.']
       : []),
@@ -168,7 +168,7 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
 
   return [
     `If its Talos API answers: ${rebuild}.`,
-    `If its disk boots: in Talos' boot menu choose ${DISK_RESET_ENTRY}.`,
+    `If its disk boots: in the Talos boot menu choose ${DISK_RESET_ENTRY}.`,
     ...(canNetboot
       ? [
           `Over the network: run \`ichor serve netboot\` without \`--standalone\`. Then, on the same computer and as the same user, run ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
@@ -208,7 +208,7 @@ function newBoardSection(cluster: Cluster, node: NodeSpec): readonly string[] {
     keys === undefined
       ? '**Before the swap**, make sure that its `link` or `links` also select the new card, and run `ichor apply`. If they cannot, use the console.'
       : `**Before the swap**, put this into its entry, and run \`ichor apply\`. The machine must never have both cards.\n\n\`\`\`yaml\n${keys.join('\n')}\n\`\`\``,
-    `**Without that preparation**, use the console. In Talos' boot menu press \`e\`, and add ${code(addressArguments(node, 'NEW'))} to the kernel's arguments, with NEW without its colons. That holds for one boot. Secure Boot forbids that edit.`,
+    `**Without that preparation**, use the console. In the Talos boot menu press \`e\`, and add ${code(addressArguments(node, 'NEW'))} to the kernel's arguments, with NEW without its colons. That holds for one boot. Secure Boot forbids that edit.`,
     `**Once it is up**, ${keys === undefined ? '' : 'delete what you added, '}${afterwards}, and run \`ichor apply\` before its next reboot.`,
   ];
 }

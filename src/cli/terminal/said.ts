@@ -25,7 +25,7 @@ export class Said {
     );
   }
 
-  /** Leaves out the sentences that have been said about this node. One that only introduces such a text points to it. Empty if nothing is new. */
+  /** Leaves out the sentences that have been said about this node. One that ends with such a text keeps its beginning. Empty if nothing is new. */
   news(text: string, node?: string): string {
     const lines = text.split('\n').map((line) => {
       const sentences = line.split(BREAK);
@@ -47,9 +47,12 @@ export class Said {
     const colon = [...sentence.matchAll(/: /g)].find(({ index }) => isKnown(sentence.slice(index + 2)));
     if (colon === undefined) return [sentence];
 
-    // A label, such as "hint" or a node's name, says nothing by itself.
+    // A label, such as "hint" or a node's name, says nothing by itself. Neither does "It last waited for".
     const lead = sentence.slice(0, colon.index);
-    return /\w \w/.test(lead) ? [`${lead}: see above.`] : [];
+    if (!/\w \w/.test(lead) || / (?:for|with)$/.test(lead)) return [];
+
+    const isInBrackets = lead.lastIndexOf('(') > lead.lastIndexOf(')');
+    return [`${lead}${isInBrackets ? ')' : ''}.`];
   }
 }
 

@@ -48,7 +48,7 @@ function refuseLineBreak(text: string): void {
   throw new IchorError(
     'invalid-input',
     `${JSON.stringify(text)} cannot be written into a systemd unit: it has a control character, or ends in a backslash`,
-    { hint: 'Change that name or path, or run the command from another folder.' },
+    { hint: 'Change that name or path, or run the command from another directory.' },
   );
 }
 

@@ -56,7 +56,7 @@ function ownerFinding(title: string, { name, owner, version, ignored }: ForeignA
     severity: 'notice',
     rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
     message: `${title} ${version ?? 'of an unknown version'} belongs to ${owner}, so the file's version and values have no effect${differences}`,
-    ...consentHint`${confirmFlag([`adopt:addon/${name}`], 'ichor apply')} lets Ichor manage the whole add-on, with the file's values.${first}`,
+    ...consentHint`${confirmFlag([`adopt:addon/${name}`], 'ichor apply')} lets Ichor manage the whole add-on with the file's values.${first}`,
   };
 }
 
@@ -72,7 +72,7 @@ export function updateFindings(
       {
         ...byRule('addon-skips-minor'),
         message: `${title} ${change.from} → ${change.to} skips a minor version, and ${title} supports only one at a time`,
-        hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then go on to the next minor.`,
+        hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then continue with the next minor version.`,
       },
     ];
 

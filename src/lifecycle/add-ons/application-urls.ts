@@ -42,7 +42,7 @@ export async function withConnectionTest(
   const isName = isIP(address) === 0;
   // The probe does not tell an unknown name from silence.
   const what =
-    isName && state === 'filtered' ? 'this computer gets no connection' : describePort({ address, port, state });
+    isName && state === 'filtered' ? 'this computer cannot connect to it' : describePort({ address, port, state });
   const check = isName ? `${address} resolves to the gateway` : 'a node has or announces the address';
 
   return { ...application, unready: `${what}. Check that ${check}, and that no firewall blocks port ${port}.` };

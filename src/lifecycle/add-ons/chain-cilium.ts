@@ -46,7 +46,7 @@ export function ciliumFindings(
     {
       ...byRule('bootstrap-fails'),
       certain: !forecast.mayHaveOtherWorkloads ? 'in-new-cluster' : undefined,
-      message: `the agents of ${title} cannot reach the Kubernetes API: there is no kube-proxy, and their values name no address`,
+      message: `the agents of ${title} cannot reach the Kubernetes API: there is no kube-proxy, and their values specify no address`,
       hint: 'Set `k8sServiceHost: localhost`, `k8sServicePort: 7445` and `kubeProxyReplacement: true` in its values.',
     },
   ];

@@ -71,7 +71,7 @@ function gitOrigin({ cluster, tools, gitHistory }: RunDeps): string {
   }
 
   const head = gitHistory?.(checkout).head();
-  if (head?.kind !== 'known') return `the folder ${folderText(checkout)}`;
+  if (head?.kind !== 'known') return `the directory ${folderText(checkout)}`;
 
   const { commit, isDirty } = head.value;
   return `commit ${shortCommit(commit)} in ${folderText(checkout)}${isDirty ? ', with uncommitted changes' : ''}`;

@@ -162,13 +162,13 @@ function secondDnsFindings(
     .find((name) => TALOS_DNS.includes(name));
   if (!forecast.hasTalosDns || source.kind !== 'chart' || taken === undefined) return [];
 
-  const message = `${title} has the ${taken}, which belongs to Talos' own CoreDNS`;
+  const message = `${title} has the ${taken}, which belongs to the CoreDNS of Talos`;
   return [
     {
       ...FAILS,
       certain: 'in-new-cluster',
       message,
-      hint: "Remove the release, or turn Talos' CoreDNS off: add `{ cluster: { coreDNS: { disabled: true } } }` to `patches`.",
+      hint: 'Remove the release, or turn off the CoreDNS of Talos: add `{ cluster: { coreDNS: { disabled: true } } }` to `patches`.',
     },
   ];
 }
@@ -239,7 +239,7 @@ function syncStartFindings({ title, onlySyncs }: Recipe, forecast: Forecast): re
   const { secrets, logins, hasSync, mayHaveOtherWorkloads } = forecast;
   if (secrets === undefined || mayHaveOtherWorkloads) return [];
   if (onlySyncs && !hasSync) {
-    const message = `${title} will not start: neither a release nor \`gitops\` names a repository`;
+    const message = `${title} will not start: neither a release nor \`gitops\` specifies a repository`;
     return [{ ...byRule('bootstrap-fails'), message, hint: 'Set `repo` under `gitops`.' }];
   }
 
@@ -345,7 +345,7 @@ function renderFailure({ title, source, item, follows }: Recipe, reason: unknown
       ...byRule('rebuild-source-fails'),
       certain: 'always',
       message: `${title} cannot be installed: ${why}`,
-      hint: 'Correct its version or its source. The login for a chart goes under `chartLogins`.',
+      hint: 'Correct its version or its source. Credentials for a chart go under `chartLogins`.',
     };
 
   const isCertain =

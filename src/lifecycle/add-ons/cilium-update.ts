@@ -40,11 +40,11 @@ export function fixedValueFindings(preview: AddonPreview | undefined): readonly 
     ...byRule('cilium-value-fixed'),
     ...(needs === 'rebuild'
       ? {
-          message: `Cilium does not support a change of \`${value}\` on a running cluster: pods can lose their network for good`,
-          hint: 'Undo the edit, or bring it in with `ichor rebuild`.',
+          message: `Cilium does not support a change of \`${value}\` on a running cluster. Pods can permanently lose their network`,
+          hint: 'Undo the edit, or apply it with `ichor rebuild`.',
         }
       : {
-          message: `running pods do not follow a change of Cilium's \`${value}\``,
+          message: `running pods do not pick up a change of Cilium's \`${value}\``,
           hint: 'Run `ichor reboot` for each node afterwards, so that every pod is created again.',
         }),
   }));
@@ -78,7 +78,7 @@ export async function requireAccepted(
   if (lost === undefined) return;
 
   throw new IchorError('failed', `Cilium no longer accepts the GatewayClass ${lost} since its update`, {
-    hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator say why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
+    hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator show why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
   });
 }
 

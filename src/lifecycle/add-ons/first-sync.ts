@@ -89,7 +89,7 @@ function pushProblems({ gitHistory }: RunDeps, { checkout, revision, path }: Rep
     unpushed: ['has commits that are not pushed', 'Run `git push`.'],
   };
   const [what, hint] = problems[state.value];
-  const message = `the checkout ${folderText(checkout)} ${what}, and the cluster syncs only what the Git server has`;
+  const message = `the checkout ${folderText(checkout)} ${what}, and the cluster can sync only what has been pushed`;
 
   return [{ ...byRule('gitops-not-pushed'), message, hint }];
 }
@@ -114,7 +114,7 @@ export async function awaitApplications(run: Run): Promise<readonly Application[
   const isSimulated = deps.tools.addons?.sources.isSimulated === true;
   const absent = isSimulated
     ? 'a simulated cluster deploys nothing from Git'
-    : 'it is not deployed; `ichor status` shows the sync';
+    : 'it is not deployed yet (`ichor status` shows the sync)';
   const deadline = monotonic(deps.clock) + APPLICATION_TIMEOUT_MS;
 
   for (let round = 0; ; round += 1) {

@@ -48,7 +48,7 @@ function ciliumFindings(input: PlanInput, stages: readonly Stage[]): readonly Fi
     {
       ...byRule('kubernetes-held-back'),
       message: `Cilium ${version} is not tested with Kubernetes ${minorOf(first.version)} or later`,
-      hint: `Set the versions in the file back, and apply these one after another: ${editsInOrder(stages, version).join('; ')}.${place}`,
+      hint: `Restore the previous versions in the file, then apply these edits one at a time: ${editsInOrder(stages, version).join('; ')}.${place}`,
     },
   ];
 }

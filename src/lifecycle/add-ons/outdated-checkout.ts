@@ -68,13 +68,13 @@ export async function checkCheckout(
   const seen = platform && valueOf(platform);
   const state: CheckoutState =
     seen === undefined
-      ? { kind: 'unknown', why: 'the cluster cannot say which commit it has synced' }
+      ? { kind: 'unknown', why: 'the cluster does not report which commit it has synced' }
       : checkoutState(gitHistory(checkout), seen.synced ?? []);
   if (state.kind === 'current') return {};
   if (state.kind === 'unknown') {
     const message = `Ichor cannot tell whether the checkout ${folderText(checkout)} is up to date: ${state.why}`;
     const hint =
-      'The new cluster gets the versions in that folder. Run `git pull` there, or make sure in another way that they are current.';
+      'The new cluster gets the versions in that directory. Run `git pull` there, or make sure in another way that they are current.';
     return { finding: { ...byRule('checkout-not-compared'), message, hint } };
   }
 
@@ -85,11 +85,11 @@ export async function checkCheckout(
       finding: {
         ...BEHIND,
         severity: 'notice',
-        message: `${lack}, but no item of its chain is seen to differ from what runs`,
+        message: `${lack}, but Ichor found no difference between its bootstrap chain and the cluster`,
       },
     };
 
-  const message = `${lack}, and its chain differs from what runs: ${differences.join('; ')}`;
+  const message = `${lack}, and its bootstrap chain differs from the cluster: ${differences.join('; ')}`;
   return { finding: { ...BEHIND, severity: 'warning', message }, consent: OUTDATED_CHAIN };
 }
 

@@ -4,7 +4,7 @@ import type { StepContext } from '../core/step/step-context.ts';
 import { missingLinks } from './pinned-links.ts';
 
 test.each([
-  ['eth.*', 'names eth.*, and cp-1 has enp1s0'],
+  ['eth.*', 'lists eth.*, and cp-1 has enp1s0'],
   ['enp.*', undefined],
   ['(?i)ENP', undefined],
 ])("Calico's interface pattern %s is checked against the node's links", async (name, expected) => {
@@ -26,8 +26,8 @@ test.each([
 
 test.each([
   ['container', 'eth0', undefined],
-  ['container', 'lxc+', '`devices` names lxc+, and cp-1 has eth0'],
-  ['metal', 'eth0', '`devices` names eth0, and cp-1 has no link'],
+  ['container', 'lxc+', '`devices` lists lxc+, and cp-1 has eth0'],
+  ['metal', 'eth0', '`devices` lists eth0, and cp-1 has no link'],
 ] as const)("on the platform %s, Cilium's device %s is checked against veth links", async (platform, devices, text) => {
   const sound = await loadSound(spoiled(['  vip:', '  cni: cilium\n  vip:']));
   const links = ['eth0', 'lxc1a'].map((id) => ({ metadata: { id }, spec: { type: 'ether', kind: 'veth' } }));

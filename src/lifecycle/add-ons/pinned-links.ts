@@ -57,7 +57,7 @@ export async function missingLinks({
       .map((link) => link.name);
     const missing = pinned.find((setting) => !links.some((link) => setting.matches(link)));
     if (missing !== undefined)
-      return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ') || 'no link'}`;
+      return `\`${missing.setting}\` lists ${missing.names.join(', ')}, and ${name} has ${links.join(', ') || 'no link'}`;
   }
 
   return undefined;

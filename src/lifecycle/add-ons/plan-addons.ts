@@ -147,7 +147,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
 
   // The consent is unnecessary if the file now has the edited values, but that is not known until the add-on is rendered.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
-    const loss = `the update of ${recipe.title} undoes other people's edits; without this consent, the update stops if it finds such an edit`;
+    const loss = `the update of ${recipe.title} undoes other people's edits. Without this consent, the update stops if it finds such an edit`;
     requestConsent(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
   }
 

@@ -131,8 +131,8 @@ async function ageKeyFindings(
     {
       ...byRule('bootstrap-fails'),
       addon: 'gitops',
-      message: `the age key in \`bootstrap.secrets\` opens none of the Secrets in Git, such as ${locked}`,
-      hint: 'Give Flux the key for which they are encrypted. A cluster that syncs now has it in its decryption Secret.',
+      message: `the age key in \`bootstrap.secrets\` decrypts none of the Secrets in Git, such as ${locked}`,
+      hint: 'Give Flux the key for which they are encrypted. If the cluster syncs today, that key is in its decryption Secret.',
       // An operator or a kept Secret may bring another key.
       certain: forecast.secrets === undefined ? undefined : 'in-new-cluster',
     },

@@ -11,7 +11,8 @@ import { addonState } from './addon-state.ts';
 import type { ChainDeps } from './chain-sources.ts';
 import { isLoginRefusal } from '../../kubernetes/addons/fetch-failure.ts';
 
-const LOGIN_HINT = 'Correct `repo` or `credentials` under `gitops`, or give that login access on the Git server.';
+const LOGIN_HINT =
+  'Correct `repo` or `credentials` under `gitops`, or give those credentials access on the Git server.';
 
 export async function readLoginFindings(
   { cluster, tools }: ChainDeps,

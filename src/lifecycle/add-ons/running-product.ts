@@ -46,7 +46,7 @@ export function findProductConflict(
   return isCniStep(step)
     ? {
         message: `the cluster runs ${present ?? 'another CNI'}, and the file asks for ${title}`,
-        hint: `Ichor does not replace the CNI of a running cluster, except Talos' flannel with Cilium. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}. If it only enforces NetworkPolicies, remove it first. If the cluster holds nothing yet, \`ichor rebuild\` erases it and starts again with ${title}.`,
+        hint: `Ichor does not replace the CNI of a running cluster, except the flannel of Talos with Cilium. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}. If it only enforces NetworkPolicies, remove it first. If the cluster holds nothing yet, \`ichor rebuild\` erases it and starts again with ${title}.`,
       }
     : {
         message: `the cluster is synced by ${present ?? 'another tool'}, and the file asks for ${title}`,

@@ -62,8 +62,8 @@ function findingsOf({ edit, isFeature, isPast }: NodeEdit, nodes: string): Findi
         ? `Tailscale on ${nodes} has ignored the change of ${names(ignored)}, and keeps what it had at its login`
         : `Tailscale on ${nodes} will ignore the change of ${names(ignored)}, and keep what it had at its login`,
       hint: ignored.some((flag) => LOGIN_FLAGS.includes(flag))
-        ? `${forOneRun} ${adding('--reset', '--force-reauth')}. That logs in once more, so the auth key must be valid. Then take these back, and apply again.`
-        : `${forOneRun} ${adding('--reset')}, with ${withoutKey}, so that the node does not log in again. Then take these back, and apply again.`,
+        ? `${forOneRun} ${adding('--reset', '--force-reauth')}. That logs in once more, so the auth key must be valid. Then remove these settings, and apply again.`
+        : `${forOneRun} ${adding('--reset')}, with ${withoutKey}, so that the node does not log in again. Then remove these settings, and apply again.`,
     });
 
   if (refused.length > 0)

@@ -7,7 +7,7 @@ import type { PlanInput } from '../core/step/draft.ts';
 import type { AddonState } from './addon-state.ts';
 
 const HINT =
-  'Create a key for this bucket alone, and name it in `backup.s3.accessKeyId` and `backup.s3.secretAccessKey`, such as `{ env: S3_KEY_ID }`.';
+  'Create a key for this bucket alone, and specify it in `backup.s3.accessKeyId` and `backup.s3.secretAccessKey`, such as `{ env: S3_KEY_ID }`.';
 
 export function unnamedKeyFindings(recipe: Recipe, { installed }: AddonState, input: PlanInput): readonly Finding[] {
   const secret = recipe.secrets?.find((one) => unnamedKeys(one).length > 0);
@@ -15,7 +15,7 @@ export function unnamedKeyFindings(recipe: Recipe, { installed }: AddonState, in
 
   const object = objectText(referenceOf(secretManifest(secret)));
   const rule = { rule: 'backup-keys-unnamed' } as const;
-  const lack = `the file does not name the keys with which ${recipe.title} writes to its bucket`;
+  const lack = `the file does not specify the keys with which ${recipe.title} writes to its bucket`;
 
   if (input.isSimulated === true)
     return [
@@ -37,7 +37,7 @@ export function unnamedKeyFindings(recipe: Recipe, { installed }: AddonState, in
       ...rule,
       severity: 'warning',
       message: `${lack}: ${object} keeps its keys, which may be a person's own AWS_ variables, so replace them`,
-      hint: `${HINT} Run \`ichor apply\`, and then revoke the former key.`,
+      hint: `${HINT} Run \`ichor apply\`, and then revoke the previous key.`,
     },
   ];
 }

@@ -76,7 +76,7 @@ function consentToUndo(checkout: Checkout, { entry, standing }: Conflict): Conse
   if (standing === 'older')
     return {
       ...consent,
-      loss: `this checkout lacks ${sourceText(entry)}, and takes the cluster back to before it`,
+      loss: `this checkout lacks ${sourceText(entry)}, so applying it would undo that change`,
       hint: 'Bring the checkout up to date.',
     };
 

@@ -44,7 +44,7 @@ export function cniLinkFindings({ input: { cluster, observation }, steps }: Draf
       ...byRule('cni-link-missing'),
       node: node.name,
       stops: installs.map(({ id }) => id),
-      message: `Cilium would find no network interface to use: \`devices\` names ${pinned.names.join(', ')}, and ${node.name} has ${physical.map(({ name }) => name).join(', ')}`,
+      message: `Cilium would find no network interface to use: \`devices\` lists ${pinned.names.join(', ')}, and ${node.name} has ${physical.map(({ name }) => name).join(', ')}`,
       hint: 'Specify a link that every node has, or a pattern such as `en+`.',
     };
   });

@@ -377,7 +377,7 @@ function causedEnding({ summary, remedy }: Cause): Ending {
   return {
     exit: ERROR_CODES.failed.exit,
     message: summary,
-    hint: `A setting that this run has sent causes that, and it stays in place. ${remedy}`,
+    hint: `A setting from this run causes the problem, and it is still in place. ${remedy}`,
   };
 }
 
@@ -415,7 +415,7 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[],
     (plan.held ?? plan.left) === undefined
       ? 'Every step is done, but the cluster'
       : `This run left out ${left === '' ? 'steps that have to wait' : `a part of the file (${left})`}. The cluster`;
-  const hint = `${state} is not healthy; \`ichor status --watch\` follows it.${advice}`;
+  const hint = `${state} is not healthy. Follow it with \`ichor status --watch\`.${advice}`;
 
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
@@ -428,7 +428,7 @@ function withOpenConsents(ending: Ending, { consents = [] }: Plan): Ending {
   const command = confirmText(consentTokens(open), 'ichor apply');
   return {
     ...ending,
-    hint: `A part of the file is not applied, since it needs your consent: ${open[0]?.loss}. ${command} applies it.`,
+    hint: `Part of the file was not applied, because it needs your consent: ${open[0]?.loss}. ${command} applies it.`,
   };
 }
 
@@ -475,7 +475,7 @@ function pendingHint(plan: Plan): string {
   const others = reasons.filter(([, alike]) => alike[0].confirm === undefined);
   return [
     ...others.map(([why, alike]) => `${settingsText(alike.flatMap(({ differences }) => differences))}: ${why}`),
-    ...(tokens.length === 0 ? [] : [`${confirmText(tokens, 'ichor apply')} gives every consent that is missing.`]),
+    ...(tokens.length === 0 ? [] : [`${confirmText(tokens, 'ichor apply')} gives all missing consents.`]),
   ].join('\n');
 }
 
@@ -483,5 +483,5 @@ function pendingHint(plan: Plan): string {
 function partialRunText(cluster: Cluster, names: ReadonlySet<string>, fault: string | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;
-  return fault === undefined ? done : `${done}; the cluster as a whole is not healthy: ${fault}`;
+  return fault === undefined ? done : `${done}, but the cluster as a whole is not healthy: ${fault}`;
 }

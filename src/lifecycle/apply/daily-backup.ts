@@ -29,6 +29,6 @@ export async function keepDailyBackup({ parts, input, steps, progress, signal }:
     noteSaved?.({ what: 'daily etcd backup', path });
   } catch (reason) {
     signal.throwIfAborted();
-    warn(`the daily etcd backup failed: ${messageOf(reason)}. The run continues. \`ichor backup\` takes one by hand.`);
+    warn(`the daily etcd backup failed: ${messageOf(reason)}. The run continues. Run \`ichor backup\` to take one.`);
   }
 }

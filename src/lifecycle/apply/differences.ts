@@ -75,7 +75,8 @@ function whyCarriedLater(
   const feature = difference.mayGo === true ? removedFeatureOf(draft, difference) : undefined;
   if (feature !== undefined)
     return (
-      whyNothingChanges(draft, observed.node) ?? untilAccepted([`remove:addon/${feature}`], `it removes ${feature}`)
+      whyNothingChanges(draft, observed.node) ??
+      untilAccepted([`remove:addon/${feature}`], `the change removes ${feature}`)
     );
 
   const component = upgradeAwaitedBy(draft, observed, difference);
@@ -186,12 +187,10 @@ function changeBlockers(draft: Draft, node: NodeSpec | undefined, name: string):
   const isAlone = node !== undefined && isOnlyControlPlane(cluster, node);
 
   return {
-    whyBlocked: draft.barred.has(name)
-      ? 'this node is not changed while the plan reports an error about it'
-      : whyNothingChanges(draft, name),
+    whyBlocked: draft.barred.has(name) ? NODE_HAS_ERROR : whyNothingChanges(draft, name),
     whyWithheld: whyChangeMustWait(cluster, observation, name),
     whyNotReady: isChangingNetwork
-      ? `an earlier run has begun to change the network of ${name}: this change waits until the network change is done`
+      ? `an earlier run began to change the network of ${name}, and that change must finish first`
       : waitingReason('until the node runs'),
     needsConsent: isAlone && confirmed?.has(`interrupt:${name}`) !== true,
     isAlone,
@@ -236,6 +235,9 @@ const WHY_PREEXISTING =
 function whySetOnNode(flags: string): string {
   return `it was set on the node and was never in the cluster file, so it stays unless you run \`ichor apply ${flags}\``;
 }
+
+export const NODE_HAS_ERROR = 'Ichor does not change this node until its error is fixed';
+export const VOLUME_NOT_READY = 'the volume cannot be changed yet';
 
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
@@ -299,7 +301,7 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
     case 'restart':
       return whyBlocked ?? whyNotReady;
     case 'reboot':
-      return whyBlocked ?? untilAccepted([`reboot:${node}`], 'it requires a reboot');
+      return whyBlocked ?? untilAccepted([`reboot:${node}`], 'the change requires a reboot');
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
@@ -317,19 +319,19 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
     case 'unknown':
       return whyBlocked ?? unknownEffectReason(node, difference, needsConsent);
     case 'volumes':
-      return whyWithheld ?? 'the change is not sent: see the message about this volume or node';
+      return whyWithheld ?? VOLUME_NOT_READY;
     case undefined:
-      return 'it is left as it is';
+      return 'Ichor leaves this setting as it is';
   }
 }
 
 const WHY_SECURE_BOOT_STAYS =
-  'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
+  'the node was installed for Secure Boot. Write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
 
 function whyReinstallOnly(node: string, difference: ConfigDifference, { isAlone }: ChangeBlockers): string {
   const wholeDisk = !SYSTEM_DISK_ENCRYPTION.has(difference);
 
-  return `only a reinstall applies it: run ${reinstallText(node, { wholeDisk, isAlone })}`;
+  return `the change needs a reinstall. Run ${reinstallText(node, { wholeDisk, isAlone })}`;
 }
 
 function whyManifestsStay(
@@ -337,27 +339,30 @@ function whyManifestsStay(
   whyBlocked: string | PendingReason | undefined,
 ): string | PendingReason {
   if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;
-  if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
+  if (replacesCni(difference)) return 'Ichor cannot replace a CNI other than flannel. Set the running CNI in the file';
   if (!affectsTalosManifests(difference))
-    return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
+    return 'this document cannot be added or deleted on a running node. Keep it, and toggle it with `enabled`';
 
   return untilSynced(difference);
 }
 
 function unknownEffectReason(node: string, difference: ConfigDifference, mayInterrupt: boolean): PendingReason {
-  return consentReason`Ichor does not know what it does on a running node, so it needs your consent: ${confirmFlag([consentToken(unknownChangeConsent(difference)), ...(mayInterrupt ? [`interrupt:${node}` as const] : [])])}`;
+  return consentReason`Ichor does not know what this setting does on a running node, so it needs your consent: ${confirmFlag([consentToken(unknownChangeConsent(difference)), ...(mayInterrupt ? [`interrupt:${node}` as const] : [])])}`;
 }
 
 function untilSynced(difference: ConfigDifference): PendingReason {
   const flag = confirmFlag([SYNC_MANIFESTS], 'ichor apply');
 
   return isInlineManifestChange(difference) && difference.change === 'removed'
-    ? consentReason`Talos leaves the objects of a removed manifest in the cluster: ${flag} removes the manifest from the config`
-    : consentReason`it changes objects that Talos created: ${flag} updates them, except those owned by GitOps, Helm or a person`;
+    ? consentReason`Talos leaves the objects of a removed manifest in the cluster. ${flag} removes the manifest from the config`
+    : consentReason`the change affects objects that Talos created. ${flag} updates them, except those owned by GitOps, Helm or a person`;
 }
 
 function interruptReason(node: string): PendingReason {
-  return untilAccepted([`interrupt:${node}`], 'a wrong change leaves the only control plane unreachable for 3 minutes');
+  return untilAccepted(
+    [`interrupt:${node}`],
+    'a mistake in this change would leave the only control plane unreachable for 3 minutes',
+  );
 }
 
 function renameReason(node: string, before: string): PendingReason {

@@ -107,7 +107,7 @@ async function findUntolerated({ plan, input, readLoad: read }: Edit): Promise<r
   return [
     {
       ...byRule('workloads-cannot-restart'),
-      message: `with the new taints, no node takes a new pod of ${visibleText([...names].toSorted().join(', '))}`,
+      message: `with the new taints, no node can schedule a new pod of ${visibleText([...names].toSorted().join(', '))}`,
       hint: 'A pod that is replaced stays Pending. Give these workloads a toleration, or leave a node without the taint.',
     },
   ];
@@ -138,7 +138,7 @@ async function findMissingCloudController({ plan, input, ...edit }: Edit): Promi
   return [
     {
       ...byRule('cloud-controller-missing'),
-      message: `the kubelet of ${nodeNames(nodes.map(({ name }) => name))} gets \`cloud-provider: external\`, and no cloud controller manager runs: a node that joins or is rebuilt stays tainted, and takes no pods`,
+      message: `the kubelet of ${nodeNames(nodes.map(({ name }) => name))} gets \`cloud-provider: external\`, but no cloud controller manager runs. A node that joins or is rebuilt will stay tainted and run no pods`,
       hint: 'Install a cloud controller manager first, or remove the setting.',
     },
   ];
@@ -162,7 +162,7 @@ async function findDroppedNames({ plan, input, readRunning }: Edit): Promise<rea
     {
       ...byRule('certificate-name-dropped'),
       message: `the API server's certificate loses ${visibleText([...names].join(', '))}, so a client that uses such a name fails with an x509 error`,
-      hint: 'Point every kubeconfig at a name that stays, or keep the name.',
+      hint: 'Point every kubeconfig at a name that the certificate still has, or keep this name.',
     },
   ];
 }

@@ -52,7 +52,7 @@ export async function findKubePrismClients(
     if (cutOff.length === 0) return [];
 
     const names = cutOff.map(({ name, port }) => `${name} (port ${port})`);
-    const message = `the edit of KubePrism would cut ${[...new Set(names)].join(' and ')} off from the Kubernetes API`;
+    const message = `the change to KubePrism would cut ${[...new Set(names)].join(' and ')} off from the Kubernetes API`;
     const hint = `Undo the edit, or first point those pods at ${input.cluster.endpoint.url} and restart them. For Cilium, set \`k8sServiceHost\` and \`k8sServicePort\` in its values. For flannel, set KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT in its DaemonSet. For kube-proxy, edit the kubeconfig in its ConfigMap.`;
 
     return [{ ...wouldBeRefused({ message, hint }), stops }];

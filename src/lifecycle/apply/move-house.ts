@@ -36,7 +36,7 @@ function refuseSilentCluster({ cluster, observation, confirmed }: PlanInput): vo
   if (confirmed?.has(offlineMoveToken(cluster.name)) !== true) return;
   if (observation.nodes.some(({ reached }) => reached.kind !== 'unreachable')) return;
   throw new IchorError('refused', `no node of ${cluster.name} answers, so none can be prepared for the new network`, {
-    hint: 'If your talosconfig lacks their present addresses, pass them with `--at`. If they are prepared already, power them on at the new place, and run `ichor apply` without this consent.',
+    hint: 'If your talosconfig lacks their current addresses, pass them with `--at`. If they are prepared already, power them on at the new location, and run `ichor apply` without this consent.',
   });
 }
 
@@ -45,7 +45,7 @@ export function powersClusterOff({ steps }: Plan): boolean {
 }
 
 export function refusePartialMove(): never {
-  throw new IchorError('refused', 'an offline move takes the whole cluster, so it cannot be limited to some nodes', {
+  throw new IchorError('refused', 'an offline move affects the whole cluster, so it cannot be limited to some nodes', {
     hint: `${NOTHING_CHANGED} Run this again without \`--node\`.`,
   });
 }
@@ -56,7 +56,7 @@ export function endBeforeTransport({ input: { cluster }, plan }: Run): Ending {
 
   return {
     exit: 0,
-    message: `${cluster.name} is prepared for its new network, and off${unseen}`,
-    hint: 'At the new place, power all machines on, and run `ichor apply`.',
+    message: `${cluster.name} is powered off and ready for its new network${unseen}`,
+    hint: 'At the new location, power on all machines and run `ichor apply`.',
   };
 }

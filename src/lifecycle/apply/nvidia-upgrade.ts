@@ -104,7 +104,7 @@ function nodeProblems(draft: Draft, seen: NodeObservation): readonly Problem[] {
   if (isSameSchematic && valueOf(facts.extensions)?.includes(LEGACY_DRIVER) === true)
     problems.push({
       ...byRule('nvidia-driver-gone'),
-      message: `${node} runs ${LEGACY_DRIVER}, which Talos 1.15 does not have: the Image Factory replaces it by the open driver, which needs a Turing or later card`,
+      message: `${node} runs ${LEGACY_DRIVER}, which Talos 1.15 does not have. The Image Factory replaces it with the open driver, which needs a Turing or later card`,
       hint: LEGACY_DRIVER_HINT,
     });
 
@@ -166,7 +166,7 @@ function softwareProblems(
     problems.push({
       ...byRule('nvidia-runtime-lost'),
       message: `${lost}: ${plugins.join(', ')} needs that runtime`,
-      hint: `Replace the device plugin by the GPU operator; \`ichor explain nvidia\` lists its values. ${order}`,
+      hint: `Replace the device plugin with the GPU operator. \`ichor explain nvidia\` lists its values. ${order}`,
     });
 
   if (runtimeUsers.length > 0)

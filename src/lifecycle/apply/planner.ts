@@ -273,7 +273,7 @@ function requestConsentOfLaterStages(draft: Draft, { path, lastTalos }: PlannedV
   if (only === undefined || second !== undefined || path?.[0]?.part !== 'kubernetes') return;
   const { name } = only;
   if (lastTalos?.has(name) !== true || !draft.steps.some((step) => traitsOf(step).isOfStage)) return;
-  const loss = `a later stage upgrades Talos on ${name}, the only control plane: etcd and the Kubernetes API are down while it reboots`;
+  const loss = `a later stage upgrades Talos on ${name}, the only control plane, so etcd and the Kubernetes API are down while it reboots`;
   requestConsent(draft, { action: 'reboot', subject: name, node: name, loss, need: 'required' });
 }
 

@@ -52,7 +52,7 @@ export async function withRefusedWorkloads(run: Run, ending: Ending): Promise<En
     return withWarning(
       ending,
       run,
-      `it was not checked whether the workloads' pods are still admitted (${after.why})`,
+      `Ichor could not check whether the workloads' pods are still admitted (${after.why})`,
       ['`ichor doctor` checks that.'],
     );
 
@@ -65,7 +65,7 @@ export async function withRefusedWorkloads(run: Run, ending: Ending): Promise<En
   return withWarning(ending, run, `${counted(refused.length, 'workload')} can no longer replace a pod`, [
     ...lines.map(visibleText),
     ...(others.length === 0 ? [] : [`Also refused: ${visibleText(others.join(', '))}.`]),
-    'Running pods stay. Make the workloads comply, exempt their namespaces, or undo the edit.',
+    'Running pods are not affected. Make the workloads comply, exempt their namespaces, or undo the edit.',
   ]);
 }
 

@@ -56,7 +56,7 @@ function remaindersOf(draft: Draft, step: Step): readonly Remainder[] {
   const features = removedFeatures(draft, step, config).flatMap(({ name, stays = [] }) =>
     [...stays, ...(name === 'tailscale' ? deadNameServer(draft, step) : [])].map((text): Remainder => ({
       rule: 'feature-stays',
-      message: `after the removal of ${name}, ${text}`,
+      message: `after ${name} is removed, ${text}`,
     })),
   );
 
@@ -81,7 +81,7 @@ function deadNameServer(draft: Draft, { node }: Step): readonly string[] {
   if (node === undefined) return [];
   const { nameservers } = effectiveConfig(configValues(configOf(draft, node)) ?? []);
   return nameservers.includes(MAGIC_DNS)
-    ? [`the name server ${MAGIC_DNS} no longer answers: take it out of the file`]
+    ? [`the name server ${MAGIC_DNS} no longer answers. Remove it from the file`]
     : [];
 }
 
@@ -98,7 +98,8 @@ function objectsLeftBy(step: Step, config: ConfigObservation | undefined): reado
   return [
     {
       rule: 'manifest-stays',
-      message: 'the objects of a removed inline manifest stay in the cluster: neither Talos nor Ichor deletes them',
+      message:
+        'the objects of a removed inline manifest stay in the cluster, because neither Talos nor Ichor deletes them',
       hint: `When nothing needs them, run ${commands.join(' and ')}.`,
     },
   ];
@@ -114,9 +115,8 @@ function accessLeftBy(step: Step, config: ConfigObservation | undefined): readon
   return [
     {
       rule: 'setting-stays',
-      message:
-        'the talosconfigs that pods have got for the Talos API stay in their Secrets, and work for up to six hours',
-      hint: 'Delete those Secrets. Only `ichor rotate talos-ca` ends a copy earlier.',
+      message: 'the talosconfigs that were issued to pods stay in their Secrets, and work for up to six hours',
+      hint: 'Delete those Secrets. Only `ichor rotate talos-ca` revokes a copy sooner.',
     },
   ];
 }

@@ -88,8 +88,8 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     node: node.name,
     because:
       observed.reached.kind === 'maintenance'
-        ? `${node.name} is in maintenance at ${observed.reached.address}`
-        : `no config was seen on ${node.name}: sent only if it comes back in maintenance mode`,
+        ? `${node.name} is in maintenance mode at ${observed.reached.address}`
+        : `Ichor has not seen a config on ${node.name}, and sends one only if the node comes back in maintenance mode`,
     // Talos writes its own partitions over the install disk.
     args: {
       disk,
@@ -105,7 +105,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
     preconditions: [
-      'it answers in maintenance',
+      'it answers in maintenance mode',
       'its identity matches the file',
       'the node accepts the config in a dry run',
     ],
@@ -115,7 +115,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       `remove-member/${node.name}`,
       `delete-node/${node.name}`,
     ]),
-    waitingFor: `${node.name} to leave maintenance with its config`,
+    waitingFor: `${node.name} to leave maintenance mode with its config`,
     estimateMs: isInstall && isSilentDuringInstall(node) ? installMs(node) : ESTIMATES_MS.apply,
   });
 }

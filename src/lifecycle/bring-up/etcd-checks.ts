@@ -107,7 +107,7 @@ function loneSurvivorFinding(
   const others = empty.map((plane) => plane.node.name).join(', ');
   return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),
-    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none, so Ichor does not bootstrap a new etcd`,
+    message: `${node.name} has etcd data, but its etcd does not answer, and ${others} ${plural(empty.length, 'has', 'have')} no data. Ichor does not bootstrap a new etcd in that state`,
     hint: [
       `If etcd is still starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, etcd has permanently lost quorum.`,
       RECOVERY_HINT,

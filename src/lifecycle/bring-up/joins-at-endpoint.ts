@@ -51,7 +51,7 @@ export function emptyEndpointFindings(input: Input): readonly Finding[] {
       const place = way === node ? 'its own address' : `${way.name} and has no etcd`;
       return findingAboutNode(node, {
         ...byRule('endpoint-without-etcd'),
-        message: `${node.name} cannot join etcd: without discovery it looks for the members only at the endpoint ${cluster.endpoint.host}, which is ${place}`,
+        message: `${node.name} cannot join etcd. Without discovery, it looks for the members only at the endpoint ${cluster.endpoint.host}, which is ${place}`,
         hint: moveEndpointHint(voter.node),
       });
     });

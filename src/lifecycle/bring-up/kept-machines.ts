@@ -44,7 +44,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   if (away.length > 0)
     return warning(
       `${away.join(', ')} ${plural(away.length, 'does', 'do')} not answer. ${unless}`,
-      'Switch the control planes on: with their data, the cluster comes back by itself. If their data is lost, run `ichor restore FILE` instead.',
+      'Switch the control planes on. If they still have their data, the cluster recovers automatically. If their data is lost, run `ichor restore FILE` instead.',
     );
 
   if (hiding.length > 0)

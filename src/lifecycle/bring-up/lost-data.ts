@@ -65,7 +65,7 @@ export function emptyEtcdConsent({ cluster, formerData }: PlanInput): Omit<Conse
   return {
     action: 'forget',
     subject: `${cluster.name}/etcd`,
-    loss: `a new, empty cluster starts, although ${message}`,
+    loss: `this starts a new, empty cluster, although ${message}`,
     hint,
   };
 }
@@ -89,7 +89,7 @@ function findingAbout(cluster: string, data: FormerData): Finding & { readonly h
     case 'backup': {
       const { takenAt, location, isMissingKey } = data.backup;
       const caveat = isMissingKey ? ' That backup holds an outdated bundle, so pull the current bundle first.' : '';
-      const hint = `If the data is lost, run \`ichor restore ${shellWord(location)}\`.${caveat} \`ichor backup list\` shows the backups in the usual places, and with \`--from\` those elsewhere.`;
+      const hint = `If the data is lost, run \`ichor restore ${shellWord(location)}\`.${caveat} \`ichor backup list\` shows the backups in the usual locations. Add \`--from\` to look elsewhere.`;
       return { ...byRule('backup-exists'), message: `${cluster} has a backup from ${timeText(takenAt)}`, hint };
     }
 

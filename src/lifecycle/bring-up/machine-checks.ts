@@ -100,7 +100,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
         severity: 'error',
         rule: 'no-identity',
         message: `${node.name} cannot be found: its address comes from DHCP, and nothing in the file identifies it`,
-        hint: `Set its \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists the machines); a running node can be reached with \`--at ${node.name}=ADDRESS\`.`,
+        hint: `Set its \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists the machines). To reach a running node, pass \`--at ${node.name}=ADDRESS\`.`,
       }),
     ];
 
@@ -128,7 +128,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
   return [
     findingAboutNode(node, {
       ...byRule('container-upgrade'),
-      message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
+      message: `${node.name} runs Talos ${runs} and the file specifies ${node.talos}, but Talos cannot upgrade a container`,
       hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or set \`talos: ${runs}\`.`,
     }),
   ];
@@ -179,7 +179,7 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
         about({
           ...byRule('install-disk-missing'),
           message: `${node.name} has no disk to install to: ${(patch === undefined && whyNoWrittenDisk(node, observed)) || chosen.why}`,
-          hint: `If no disk matches, the node accepts its config but stays in maintenance mode. ${patch === undefined ? 'Correct `install.disk`.' : 'A patch chooses this disk. Correct it, or remove the disk from it so that `install.disk` counts.'}`,
+          hint: `If no disk matches, the node accepts its config but stays in maintenance mode. ${patch === undefined ? 'Correct `install.disk`.' : 'A patch chooses this disk. Correct it, or remove the disk from it so that `install.disk` applies.'}`,
         }),
       ];
     case 'ambiguous':
@@ -298,7 +298,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
     {
       ...byRule('manifest-behind'),
       message: `${proxy.object} has not been updated, although its Talos manifest has changed`,
-      ...consentHint`${confirmFlag(['sync:manifests'], 'ichor apply')} updates it; so does the next Kubernetes upgrade.`,
+      ...consentHint`${confirmFlag(['sync:manifests'], 'ichor apply')} updates it. The next Kubernetes upgrade does too.`,
     },
   ];
 }

@@ -48,7 +48,7 @@ export function mediumFindings(input: Input, nodes: readonly NodeSpec[]): readon
     return findingAboutNode(node, {
       severity: 'warning',
       rule: 'boot-media-too-old',
-      message: `${node.name} cannot be installed from its drive with Talos ${medium}: ${why}`,
+      message: `${node.name} cannot be installed from its USB drive with Talos ${medium}: ${why}`,
       hint: `Before the wipe, make sure that it will boot Talos ${oldestFor(node)} or later. ${NEW_MEDIA}${key}`,
     });
   });
@@ -62,14 +62,14 @@ export function mediumFindings(input: Input, nodes: readonly NodeSpec[]): readon
   );
   const notices = [...groupBy(unknown, oldestFor)].map(([oldest, own]): Finding => ({
     ...byRule('boot-media-unknown'),
-    message: `the boot medium of ${nodesText(own.map(({ name }) => name))} must have Talos ${oldest} or later, and Ichor cannot see its version`,
+    message: `the boot media of ${nodesText(own.map(({ name }) => name))} must have Talos ${oldest} or later, and Ichor cannot see its version`,
     hint: NEW_MEDIA,
   }));
 
   return [...warnings, ...notices];
 }
 
-const NEW_MEDIA = '`ichor image usb` writes a new drive, and a boot server needs the current cluster file.';
+const NEW_MEDIA = '`ichor image usb` writes a new USB drive. A boot server needs the current cluster file.';
 
 /** Names the declared media that fall behind. `lastTalos` has the final version of each node that is upgraded. */
 export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
@@ -89,13 +89,13 @@ export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<s
   });
   return [...groupBy(outdated, ({ why = '' }) => why)].map(([why, media]): Finding => {
     const harmless = media.some(({ mayBoot }) => mayBoot)
-      ? `Update them afterwards: ${COLD_BOOT}.`
+      ? `Otherwise ${COLD_BOOT}.`
       : 'Ichor can still install a node from the old Talos.';
 
     return {
       rule: 'boot-media-outdated',
       severity: why === '' ? 'notice' : 'warning',
-      message: `the upgrade outdates ${mediaText(media)}`,
+      message: `after the upgrade, you need to update ${mediaText(media)}`,
       hint: why === '' ? harmless : `The old Talos cannot install a node: ${why}. ${NEW_MEDIA}`,
     };
   });
@@ -114,13 +114,13 @@ export function staleMediaAdvice(input: Pick<Input, 'observation'>, nodes: reado
   if (stale.length === 0) return undefined;
 
   const ways = [
-    stale.some(({ name }) => name !== BOOT_SERVER) && '`ichor image usb` writes a new drive.',
+    stale.some(({ name }) => name !== BOOT_SERVER) && '`ichor image usb` writes a new USB drive.',
     stale.some(({ name }) => name === BOOT_SERVER) &&
       'A boot server needs the current cluster file (`git pull` there), or new files from `ichor export netboot`.',
     nodes.some(({ boot }) => boot.media?.talos !== undefined) && 'Raise `boot.media.talos` first.',
   ];
 
-  return [`Now update ${mediaText(stale)}: ${COLD_BOOT}.`, ...ways.filter(Boolean)].join(' ');
+  return [`Now update ${mediaText(stale)}. Otherwise ${COLD_BOOT}.`, ...ways.filter(Boolean)].join(' ');
 }
 
 function mediaText(media: readonly { readonly node: string; readonly name: string }[]): string {
@@ -129,7 +129,7 @@ function mediaText(media: readonly { readonly node: string; readonly name: strin
     .join(', and ');
 }
 
-const COLD_BOOT = 'a medium that comes before the disk starts the older Talos at the next cold boot';
+const COLD_BOOT = 'a node that boots from USB or the network first will start the old Talos at its next cold boot';
 const BOOT_SERVER = 'boot server';
 
 /** Leaves out a medium that is only the fallback, unless it is a drive that was made to start an installed machine. */

@@ -66,7 +66,7 @@ export async function assertTime(context: StepContext, open: OpenNode, config: s
 function noTime(node: NodeSpec, source: TimeSource): Finding {
   return findingAboutNode(node, {
     ...byRule('no-time'),
-    message: `\`${node.name}\` ${missingTimeText(source)}, and without time Talos starts neither etcd nor the kubelet`,
+    message: `\`${node.name}\` ${missingTimeText(source)}. Until its clock is set, Talos starts neither etcd nor the kubelet`,
     hint: timeHint(source.usesNts),
   });
 }

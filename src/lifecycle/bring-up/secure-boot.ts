@@ -55,13 +55,13 @@ function signatureFindings(node: NodeSpec, installer: string | undefined): reado
   // The key has no effect on an installer that the file or a patch names.
   const cure =
     node.image.installer === undefined && !node.image.secureboot
-      ? `Write \`image: { secureboot: true }\` for ${node.name}; an installer that a patch names must be a signed one too`
+      ? `Write \`image: { secureboot: true }\` for ${node.name}. If a patch specifies an installer, that one must be signed too`
       : `Replace ${installer} with a signed installer (\`…-installer-secureboot\`)`;
 
   return [
     findingAboutNode(node, {
       ...byRule('installer-unsigned'),
-      message: `${node.name} enforces Secure Boot, but its installer is not signed: the machine would not start again`,
+      message: `${node.name} enforces Secure Boot, but its installer is not signed, so the machine would not start again`,
       hint: `${cure}. Or turn Secure Boot off in its firmware.`,
     }),
   ];

@@ -33,7 +33,7 @@ test.each([
     ],
     'to start again',
   ],
-  ['silence from the start may be an install or a reboot', [[SILENT, 400]], 'an install and slow firmware'],
+  ['silence from the start may be an install or a reboot', [[SILENT, 400]], 'an install with slow firmware'],
   [
     'a short silence may be anything',
     [
@@ -58,7 +58,7 @@ test.each([
       [SILENT, 600],
       [UP, 300],
     ],
-    'boot order may begin with the USB drive',
+    'may have booted from the USB drive',
   ],
   ['nothing is known yet', [], 'to come back with its config (not reachable)'],
 ] as const)('%s', (_name, phases, words) => {
@@ -66,7 +66,7 @@ test.each([
 });
 
 test.each<[string, readonly AwayPhase[], RegExp, number?]>([
-  ['is installing a config from an earlier run', [{ isUp: UP, since: 0 }], /is still installing, or has halted/],
+  ['is installing a config from an earlier run', [{ isUp: UP, since: 0 }], /installing or halted/],
   [
     'is rebooting after its install',
     [

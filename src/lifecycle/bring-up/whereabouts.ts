@@ -33,33 +33,33 @@ export function pendingReturn(node: string, observed: NodeObservation | undefine
   switch (place) {
     case 'installing':
       return waitFor(
-        `${node} to be installed and to boot from its disk (it is up, and its API is closed; this can take 20 minutes)`,
+        `${node} to be installed and to boot from its disk (it is up, but its API can stay closed for 20 minutes)`,
         hint ??
-          'Only its console shows the progress. The API stays closed on a worker until a control plane runs, and up to Talos 1.12 during the whole install.',
+          'Only its console shows the progress. A worker keeps its API closed until a control plane runs. Talos 1.12 and earlier keep it closed during the whole install.',
       );
     case 'unseen':
       return waitFor(
-        `${node} to come back with its config (nothing answers at its address; an install and slow firmware can take 30 minutes)`,
+        `${node} to come back with its config (an install with slow firmware can take 30 minutes)`,
         hint ??
-          'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
+          'The config may have changed the address of the node. `ichor discover` lists the machines on the network.',
       );
     case 'rebooting':
       return waitFor(
-        `${node} to start again (nothing answers at its address; the firmware of a server can take 10 minutes)`,
+        `${node} to start again (the firmware of a server can take 10 minutes)`,
         hint ??
-          'The config may have changed the address of the node: `ichor discover` lists what answers on the network. If it is off, switch it on.',
+          'The config may have changed the address of the node. `ichor discover` lists the machines on the network. If the node is off, switch it on.',
       );
     case 'halted':
       return waitFor(
-        `${node} to open its API (it has started again, and the API stays closed: its boot order may begin with the USB drive)`,
+        `${node} to open its API (it has restarted, but may have booted from the USB drive again)`,
         hint ??
-          'Booted from a USB drive or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also keeps its API closed until the first control plane runs.',
+          'Talos halts if it boots from a USB drive or ISO after the install (`talos.halt_if_installed`). If the console shows that, remove the boot media and reboot. A worker also keeps its API closed until the first control plane runs.',
       );
     default:
       return waitFor(
         `${node} to come back with its config (${why})`,
         hint ??
-          'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
+          'The config may have changed the address of the node. `ichor discover` lists the machines on the network.',
       );
   }
 }
@@ -85,7 +85,7 @@ export function pendingFirstAnswer(
 
   if (hint === undefined && last?.isUp === true)
     return waitFor(
-      `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
+      `${node} to open its API (it may be starting, installing or halted)`,
       `Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. The ISO halts on a machine whose disk has Talos, and the console says so. To keep that Talos, remove the USB drive or ISO and reboot. ${WIPE_OLD_TALOS}`,
     );
 
@@ -96,7 +96,7 @@ export function pendingFirstAnswer(
       `${node} to answer (${why})`,
       hint ??
         hintIfSilent ??
-        `Is it powered on and booted into Talos? \`ichor discover\` lists what answers on the network; \`--at NODE=IP\` gives its current address, and with \`network.subnet\` Ichor looks for it. The ISO halts on a machine whose disk has Talos already, and the console says so. ${WIPE_OLD_TALOS}`,
+        `Is it powered on and booted into Talos? \`ichor discover\` lists the machines on the network. Pass its current address with \`--at NODE=IP\`, or set \`network.subnet\` so that Ichor can search for it. The ISO halts on a machine whose disk has Talos already, and the console says so. ${WIPE_OLD_TALOS}`,
     ),
     patienceMs: SILENCE_MS,
   };

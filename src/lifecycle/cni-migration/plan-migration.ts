@@ -119,7 +119,7 @@ function removalSteps(draft: Draft, { flannel, removesProxy }: Migration): reado
 
   const removal = removeFlannel.make(draft, {
     args: { removesProxy },
-    because: 'Talos deletes nothing that leaves its config',
+    because: 'Talos does not delete objects that are removed from its config',
     impact: 'live',
     preconditions: ['no control plane would create the objects again'],
     waitingFor: "flannel's pods to end",
@@ -167,9 +167,9 @@ function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migra
     return rebootForCni.make(draft, {
       node: node.name,
       args: { ...recoveryArguments(cluster, node, observed), cni: 'runs', installer, title },
-      because: "its pods, links and routes are flannel's until it reboots",
+      because: "it uses flannel's links and routes until it reboots",
       impact: 'reboot',
-      preconditions: ['every control plane is a healthy voter of etcd'],
+      preconditions: ['every control plane is a healthy etcd member'],
       waitingFor: `${node.name} to come back with ${title}`,
       estimateMs: rebootMs(node),
     });

@@ -34,7 +34,9 @@ export async function recordAftereffects(step: Step, context: StepContext): Prom
 
   const why = await changeRecord(context, seen, (all) => [...all.filter((one) => !isReplaced(one)), ...added]);
   if (why !== undefined && added.length > 0)
-    context.report(`what this edit leaves on ${seen.node} is not recorded, so only this run knows it: ${why}`);
+    context.report(
+      `Ichor could not record the lasting effects of this edit on ${seen.node}, so later runs will not know them: ${why}`,
+    );
 }
 
 /** The `afterwards` of a step that makes this restart. */

@@ -32,7 +32,7 @@ export function kubeVipDelayFinding(draft: Draft): Finding | undefined {
   return {
     ...byRule('vip-held'),
     message: `kube-vip does not get the VIP yet: the running config of ${names.join(', ')} may still make Talos announce the VIP or use it as a node address`,
-    hint: 'The plan explains below why that config is not changed, and how to unblock it. Then run `ichor apply` again.',
+    hint: 'Apply the pending config change on those nodes first. Then run `ichor apply` again.',
     where,
   };
 }

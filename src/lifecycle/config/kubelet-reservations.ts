@@ -30,7 +30,7 @@ export async function reservationObstacles(step: Step, context: ObstacleContext)
   const settings = reserved.map(({ name, value }) => `${value} in \`${name}\``).join(' and ');
   return [
     {
-      message: `the kubelet of ${spec.name} cannot start: it is to reserve ${settings}, and the node has ${binarySize(totalBytes)} of memory`,
+      message: `the kubelet of ${spec.name} cannot start: it would reserve ${settings}, but the node has only ${binarySize(totalBytes)} of memory`,
       hint: 'Correct the amount or its unit in the cluster file.',
     },
   ];

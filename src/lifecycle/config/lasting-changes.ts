@@ -64,5 +64,8 @@ function whyItLasts({ facts }: NodeObservation, difference: ConfigDifference): s
   const talos = valueOf(facts.talos) ?? '';
   const from = etcdVersion(talos, difference.from) ?? '';
   const to = etcdVersion(talos, difference.to) ?? '';
-  return isSameMinor(from, to) ? undefined : 'a new minor of etcd may store what the former one cannot read';
+
+  return isSameMinor(from, to)
+    ? undefined
+    : 'a new etcd minor version may store data that the previous one cannot read';
 }

@@ -120,7 +120,7 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
   const vm = valueOf(facts.virtualMachine);
   const texts =
     vm?.kind === 'absent'
-      ? [`its \`proxmox\` keys are not in effect until \`vmid\` names its VM: there is no VM ${vm.vmid}`]
+      ? [`its \`proxmox\` keys are not in effect until \`vmid\` specifies its VM: there is no VM ${vm.vmid}`]
       : [
           ...(vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`),
           ...(vm?.largerDisks ?? []).map(
@@ -168,8 +168,6 @@ function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonl
     ...(node.image.secureboot && medium.isSecureBoot === false
       ? ['`image.secureboot` is not in effect until the firmware enforces Secure Boot']
       : []),
-    ...missing.map(
-      ({ key }) => `META key ${key} is not in effect until the node is installed from its new boot medium`,
-    ),
+    ...missing.map(({ key }) => `META key ${key} is not in effect until the node is installed from its new boot media`),
   ].map((text) => findingAboutNode(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }

@@ -62,7 +62,7 @@ function planRestart(draft: Draft, kind: Restart, { node, seen, edits }: NodeEdi
   const sketch = {
     node: node.name,
     args: { settings },
-    because: `${settings.join(', ')} counts only from a restart`,
+    because: `${settings.join(', ')} takes effect only after a restart`,
     waitsFor: causing.map(({ step }) => step.id),
     estimateMs: ESTIMATES_MS.restart,
   };

@@ -20,7 +20,7 @@ export function planStuckKubelets(draft: Draft): void {
       node,
       item: 'kubelet',
       args: { settings: ['the corrected API server'], mends: true },
-      because: 'its kubelet has reached no API server, and so does not replace the pod of one',
+      because: 'its kubelet does not replace the API server pod until it has reached an API server',
       impact: 'restart',
       waitingFor: 'the new kubelet',
       estimateMs: ESTIMATES_MS.restartApiServer,
@@ -41,7 +41,7 @@ export function restartStuckKubelet(name: string, { reach }: Pick<StepTools, 're
       if (node === undefined) return undefined;
 
       await node.session.serviceRestart('kubelet', node.options);
-      report('restarted the kubelet, which replaces no API server before it has reached one', 'notice');
+      report('restarted the kubelet so that it replaces the API server pod', 'notice');
     } catch (reason) {
       signal.throwIfAborted();
       if (!hasFailed)

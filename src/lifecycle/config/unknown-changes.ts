@@ -10,7 +10,7 @@ import { sectionOfSetting } from '../../talos/settings/setting.ts';
 /** One consent covers a document kind, or a field of the `v1alpha1` document, on all nodes. */
 export function unknownChangeConsent(difference: ConfigDifference): Consent {
   const subject = sectionOfSetting(difference);
-  const loss = `Ichor does not know what ${subject} does on a running node: one node at a time tries it, and reverts it unless it stays healthy`;
+  const loss = `Ichor does not know what ${subject} does on a running node. It tries the setting on one node at a time, and reverts it unless the node stays healthy`;
   return { action: 'send', subject, loss, need: 'optional' };
 }
 

@@ -64,7 +64,7 @@ export function drillVip(): Operation<VipHolder> {
       return planOf(draft);
     },
     note: (_, { address, owner, others }) =>
-      `${owner} has the VIP ${address}; ${others.join(' and ')} can take it over. Connections through it break; no API server is stopped.`,
+      `${owner} has the VIP ${address}, and ${others.join(' and ')} can take it over. Connections through the VIP will break, but no API server is stopped.`,
     end({ progress: { vipDrill } }) {
       if (vipDrill === undefined) throw new IchorError('internal', 'the drill has ended without a result');
 
@@ -74,7 +74,7 @@ export function drillVip(): Operation<VipHolder> {
           ? 'no connection to port 6443 has failed'
           : `port 6443 did not answer for ${(silentMs / 1_000).toFixed(1)} s`;
 
-      return { exit: 0, message: `${address} went from ${from} to ${to}; ${silence}` };
+      return { exit: 0, message: `${address} moved from ${from} to ${to}, and ${silence}` };
     },
   };
 }

@@ -63,7 +63,7 @@ function corruptAlarmError(members: readonly MemberReport[]): IchorError {
 
   return new IchorError(
     'refused',
-    `etcd has the alarm CORRUPT, raised for ${names.join(', ')}: disarming would let it serve wrong data`,
+    `etcd has the alarm CORRUPT, raised for ${names.join(', ')}. Disarming it would let it serve wrong data`,
     {
       hint: `${NOTHING_CHANGED} Replace that member as \`ichor doctor etcd-corrupt\` describes, or restore a backup.`,
     },
@@ -81,9 +81,9 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
   const larger = 2 ** Math.ceil(Math.log2(2 * full.usedBytes));
   throw new IchorError(
     'refused',
-    `etcd on ${full.node} uses ${decimalSize(full.usedBytes)} of its quota of ${decimalSize(full.quotaBytes)}: a defragmentation would not free enough`,
+    `etcd on ${full.node} uses ${decimalSize(full.usedBytes)} of its quota of ${decimalSize(full.quotaBytes)}, so defragmenting would not free enough space`,
     {
-      hint: `${NOTHING_CHANGED} Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it restarts etcd on one control plane at a time, and clears the alarm.`,
+      hint: `${NOTHING_CHANGED} Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`. That restarts etcd on one control plane at a time, and clears the alarm.`,
     },
   );
 }
@@ -91,7 +91,7 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
 export const testWrite = defineTask({
   kind: 'test-write',
   does: 'test a write',
-  evidence: 'a ConfigMap was written and deleted',
+  evidence: 'etcd accepted a test write',
   needsApi: true,
   // A run that was blocked by the alarm may regain its Lease at this point.
   traits: { helpsLeaseHolder: true },

@@ -53,7 +53,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
   for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
     defragmentEtcd.add(draft, {
       node: draft.inventory.target(node).spec.name,
-      because: node === leader ? 'you requested it; the leader goes last' : 'you requested it',
+      because: node === leader ? 'you requested it, and the leader goes last' : 'you requested it',
       impact: 'live',
       waitsFor: draft.steps.slice(-1).map(({ id }) => id),
       waitingFor: `etcd on ${node} to be defragmented`,
@@ -83,8 +83,9 @@ export const defragmentEtcd = defineStep<NodeStep>({
   describe: ({ node }) => `defragment etcd on ${node}`,
   judge({ node }, observation, _before, accepted = 0) {
     const seen = nodeIn(observation, node);
-    if (seen === undefined || !isVoter(seen)) return pending(`a healthy voter (${seen ? etcdText(seen) : 'not seen'})`);
-    return accepted === 0 ? due(`etcd on ${node} to be defragmented`) : done('it is a healthy voter again');
+    if (seen === undefined || !isVoter(seen))
+      return pending(`a healthy member (${seen ? etcdText(seen) : 'not seen'})`);
+    return accepted === 0 ? due(`etcd on ${node} to be defragmented`) : done('etcd is healthy again');
   },
   action: {
     admit: whenIdle,

@@ -66,7 +66,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
 
       return [
         obstacle(
-          `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
+          `${name} on ${node.name} uses ${removed.join(', ')}, which Kubernetes ${version} does not support, so it would not start`,
           'Remove the setting from the cluster file, and run this again. If it was set directly on the node, `ichor apply --prune` removes it.',
           node,
         ),
@@ -103,7 +103,7 @@ function absentNodes({ cluster, observation }: PlanInput, version: string): read
   return [...silent, ...deadUnnamedNodes(cluster, observation)].map((node) =>
     obstacle(
       `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
-      `Bring the node back, or remove it from the cluster: \`ichor remove ${shellWord(node)}\`.`,
+      `Bring the node back, or remove it from the cluster with \`ichor remove ${shellWord(node)}\`.`,
     ),
   );
 }
@@ -135,7 +135,7 @@ export function outdatedManifests({ removedObjects }: Observation): readonly Fin
     .map(({ resource, names, minor, successor }) => ({
       ...byRule('api-version-removed'),
       message: `Kubernetes ${minor} does not serve ${resource} any more, and these objects were written in that version: ${names.join(', ')}`,
-      hint: `The objects remain available as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old version they cannot be applied again.`,
+      hint: `The objects remain available as ${successor}. Change \`apiVersion\` in their manifests and charts, because the old version cannot be applied again.`,
     }));
 }
 

@@ -113,7 +113,7 @@ function waitsForFiles(version: string, components: readonly ComponentUpgrade[])
 
   return {
     ...byRule('kubernetes-waits-for-file'),
-    message: `the upgrade to Kubernetes ${version} waits: the new settings of ${names} name a file of \`machine.files\`, which Talos writes only at a boot`,
+    message: `the upgrade to Kubernetes ${version} waits: the new settings of ${names} refer to a file in \`machine.files\`, which Talos writes only at boot`,
     ...consentHint`${confirmFlag(
       nodes.map((name) => `reboot:${name}` as const),
       'ichor apply',
@@ -184,7 +184,7 @@ function disabledComponentFindings({ input }: Draft): readonly Finding[] {
     .map(({ document, path, to }) => `${document} ${path} ${to}`);
   return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
     ...byRule('manifest-stays'),
-    message: `${object} is disabled in the config, but keeps running: neither Talos nor Ichor removes it`,
+    message: `${object} is disabled in the config, but keeps running, because neither Talos nor Ichor removes it`,
     hint: `Once another component has taken over its job, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
 }
@@ -202,7 +202,7 @@ function updatedObjectFindings(manifests: readonly ManifestStatus[], version?: s
     : [
         {
           ...byRule('manifest-updated'),
-          message: `Ichor updates these objects from Talos' manifests: ${texts.join(', ')}`,
+          message: `Ichor updates these objects from the Talos manifests: ${texts.join(', ')}`,
         },
       ];
 }
@@ -213,7 +213,8 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
   );
   const hasProxy = configs.some(({ kubeProxy }) => kubeProxy);
   const hasDns = configs.some(({ coreDns }) => coreDns);
-  const workloads = [hasProxy ? 'kube-proxy' : [], hasDns ? 'CoreDNS' : []].flat().join(' and ') || "Talos' manifests";
+  const workloads =
+    [hasProxy ? 'kube-proxy' : [], hasDns ? 'CoreDNS' : []].flat().join(' and ') || 'the Talos manifests';
   syncManifests.add(draft, {
     args: { version, hasNoProxy: !hasProxy || undefined, hasNoDns: !hasDns || undefined },
     because: 'Talos does not update the objects that its manifests created',
@@ -244,7 +245,7 @@ function skippedObjectFindings({ input }: Draft, manifests: readonly ManifestSta
 
 function runningImageText(image: string | undefined, wanted: string | undefined): string {
   if (image === undefined) return '';
-  return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}; Talos' manifest has ${wanted})`;
+  return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}, and the Talos manifest has ${wanted})`;
 }
 
 interface ComponentUpgrade {

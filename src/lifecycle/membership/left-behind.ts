@@ -101,7 +101,7 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     return findingAboutNode(node, {
       ...byRule('address-of-a-member'),
       message,
-      ...consentHint`${confirmFlag([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
+      ...consentHint`${confirmFlag([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk, which still has this address and the cluster's keys.`,
     });
   });
 }

@@ -11,8 +11,8 @@ export function stalePeerFindings(node: NodeSpec, config: string): readonly Find
   return [
     findingAboutNode(node, {
       ...byRule('kubespan-stale-peer'),
-      message: `${node.name} is wiped without a reset, so KubeSpan may send its traffic to its former identity for up to 30 minutes`,
-      hint: 'The discovery service forgets that identity by itself. If the run times out meanwhile, run it again then.',
+      message: `${node.name} is wiped without a reset, so KubeSpan may send its traffic to its previous identity for up to 30 minutes`,
+      hint: 'The discovery service drops that identity automatically. If the run times out first, run it again afterwards.',
     }),
   ];
 }

@@ -26,7 +26,7 @@ function workerFindings({ input: { cluster, observation }, inventory: { bindings
   return joining.map((node) =>
     findingAboutNode(node, {
       ...byRule('etcd-not-of-file'),
-      message: `${node.name} may not join a cluster that runs on no control plane of the file: ${etcd.liveEvidence}`,
+      message: `${node.name} cannot join, because the cluster runs on control planes that are not in the file: ${etcd.liveEvidence}`,
       hint: 'List every running control plane in the file, with its address and MAC. If this file is a copy for a new cluster, give it its own `name`, `endpoint` and `secrets`.',
     }),
   );
@@ -61,7 +61,7 @@ function controlPlaneFindings({ input: { cluster, observation }, inventory }: Dr
   return joining.map((node) =>
     findingAboutNode(node, {
       ...byRule('etcd-not-of-file'),
-      message: `${node.name} may not join etcd while the file lacks its running ${plural(strangers.length, 'member', 'members')} ${strangers.join(', ')}`,
+      message: `${node.name} cannot join etcd while the file lacks its running ${plural(strangers.length, 'member', 'members')} ${strangers.join(', ')}`,
       hint: 'List every running control plane in the file. To replace one, add the new node first, and remove the old one after the new one has joined.',
     }),
   );

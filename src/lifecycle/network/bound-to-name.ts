@@ -29,7 +29,7 @@ export function boundToName({ from, to }: Rename, load: ClusterLoad, confirmed: 
     findings.push({
       ...byRule('pods-pinned'),
       message: `pods are pinned to the name ${from}, and could not run after the rename: ${workloads.join(', ')}`,
-      ...consentHint`The node is not renamed. Pin them to ${to} first: they start there once it exists. With ${confirmFlag([`rename:${to}`, `orphan:${to}/pods`])}, the run renames the node, and then waits for you to do that.`,
+      ...consentHint`The node is not renamed. Pin them to ${to} first, so that they start there once it exists. With ${confirmFlag([`rename:${to}`, `orphan:${to}/pods`])}, the run renames the node, and then waits for you to do that.`,
     });
 
   return findings;

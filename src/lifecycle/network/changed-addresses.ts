@@ -69,7 +69,7 @@ function moveBlocker(
   { node, from, to }: NodeMove,
   { cluster, observation, moves, missingConsents, confirmed }: MoveContext,
 ): Finding | undefined {
-  const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
+  const where = `${node.name} runs in this cluster at ${from}, but the file specifies ${to ?? 'dhcp'}`;
   const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
   if (holder !== undefined) {
     const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(`move:${holder}`));
@@ -100,7 +100,7 @@ function moveBlocker(
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      ...consentHint`Moving the node needs ${confirmFlag([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
+      ...consentHint`Moving the node needs ${confirmFlag([...missingConsents, ...reboots])}. One at a time, each node is drained, tries its new address and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }
@@ -157,7 +157,7 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
   return [
     {
       ...byRule('issuer-changes'),
-      message: `the tokens of running pods name ${former} as their issuer: if the issuer changes, the Kubernetes API refuses these pods for up to an hour`,
+      message: `the tokens of running pods have ${former} as their issuer. If the issuer changes, the Kubernetes API refuses these pods for up to an hour`,
       hint: 'Restart the pods afterwards, including those in kube-system. Unless a patch sets the issuer, Ichor keeps that of the cluster.',
     },
   ];
@@ -173,7 +173,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     if (observed?.reached.kind === 'maintenance' && observed.reached.address !== node.address.ip)
       return findingAboutNode(node, {
         ...byRule('reservation-differs'),
-        message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
+        message: `${node.name} has ${observed.reached.address} from your DHCP server, but the file specifies ${node.address.ip}, so it would join the cluster at the wrong address`,
         hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
       });
 
@@ -184,14 +184,14 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
 
     return findingAboutNode(node, {
       ...byRule('reservation-differs'),
-      message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
+      message: `${node.name} has ${observed.reached.address} from your DHCP server, but the file specifies ${node.address.ip}`,
       hint: `Change the reservation on the DHCP server, then run \`ichor reboot ${shellWord(node.name)}\`.`,
     });
   });
 }
 
 const OFFLINE_NOTICE =
-  'load balancer pools, BGP peers, NFS volumes and host-network Ceph monitors keep their old addresses: update them for the new network';
+  'load balancer pools, BGP peers, NFS volumes and host-network Ceph monitors keep their old addresses. Update them for the new network';
 
 function routingNotices({ name, network: { subnet } }: Cluster, moves: readonly NodeMove[]): readonly string[] {
   const isElsewhere =
@@ -200,7 +200,7 @@ function routingNotices({ name, network: { subnet } }: Cluster, moves: readonly 
   if (!isElsewhere) return [];
 
   return [
-    `the old network and ${subnet} must be routed to each other until the last node has moved, or the first node goes back to its old address. If they never exist side by side, ${confirmText([offlineMoveToken(name)])} stores the new network for the next boot, and powers off the cluster`,
+    `the old network and ${subnet} must be routed to each other until the last node has moved, or the first node reverts to its old address. If they never exist side by side, ${confirmText([offlineMoveToken(name)])} stores the new network for the next boot, and powers off the cluster`,
   ];
 }
 
@@ -228,13 +228,15 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
         ]),
     ...(formerEndpoint === undefined
       ? []
-      : [`kubeconfigs point at ${formerEndpoint}: \`ichor kubeconfig\` writes ${endpoint.url}`]),
+      : [`kubeconfigs point at ${formerEndpoint}. \`ichor kubeconfig\` writes ${endpoint.url}`]),
     ...(formerVip === undefined || formerVip === network.vip
       ? []
       : [
-          `the VIP ${formerVip} disappears once the last control plane drops it; ${network.vip ?? 'no other one'} takes its place`,
+          `the VIP ${formerVip} disappears once the last control plane drops it, and ${network.vip ?? 'no other one'} takes its place`,
         ]),
-    ...(planes.length > 0 ? ['talosconfigs name the old addresses: `ichor talosconfig` writes the new ones'] : []),
+    ...(planes.length > 0
+      ? ['talosconfigs still have the old addresses. `ichor talosconfig` writes the new ones']
+      : []),
   ];
 }
 

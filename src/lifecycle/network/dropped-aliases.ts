@@ -52,7 +52,7 @@ export async function returnToAliases(step: NodeStep, tools: StepTools, isDone: 
   }
 
   return [
-    `if ${step.node} goes back to its old network, it keeps a LinkConfig under its card's own name: the next change of its network then needs \`--prune\``,
+    `if ${step.node} reverts to its old network, it keeps a LinkConfig under its card's own name. The next change of its network then needs \`--prune\``,
   ];
 }
 

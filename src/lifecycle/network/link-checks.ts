@@ -127,7 +127,7 @@ function missingPorts(
       .map((mac): LinkFinding => ({
         severity: 'error',
         rule: 'link-missing',
-        message: `${node.name}: the ${bond === undefined ? 'bridge' : 'bond'} ${name} has the port ${mac}, which the machine does not have; it has ${physical.map(describe).join(', ')}`,
+        message: `${node.name}: the ${bond === undefined ? 'bridge' : 'bond'} ${name} has the port ${mac}, which the machine does not have. It has ${physical.map(describe).join(', ')}`,
         hint: 'Correct the MAC of the port.',
       }));
   });
@@ -162,7 +162,7 @@ function missingNamedPorts(
       {
         severity: hasAddress && !hasPort ? 'error' : 'warning',
         rule: 'link-missing',
-        message: `${node.name}: the ${bond === undefined ? 'bridge' : 'bond'} ${name} uses ${missing.join(', ')}, which the machine does not have; it has ${physical.map(describe).join(', ')}`,
+        message: `${node.name}: the ${bond === undefined ? 'bridge' : 'bond'} ${name} uses ${missing.join(', ')}, which the machine does not have. It has ${physical.map(describe).join(', ')}`,
         hint: 'Correct the names of its ports, or select them by MAC address.',
       },
     ];
@@ -273,7 +273,7 @@ function missingLinkFinding(
     hint:
       severity === 'error'
         ? `With its config the machine would lose the network. Correct \`${link.selector.kind === 'name' ? 'link' : 'mac'}\`.`
-        : 'Select links by `mac`: names differ between kernels and change with hardware.',
+        : 'Select links by `mac`, because names differ between kernels and change with hardware.',
   };
 }
 

@@ -129,8 +129,8 @@ function checkHalt(draft: Draft, machine: SwitchableMachine, { source }: BootCho
     return [];
 
   const name = shellWord(node.name);
-  const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
-  const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` restarts a halted machine, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
+  const message = `${node.name} halts if it boots the Talos ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
+  const hint = `Use the boot menu of the ISO at the console. \`ichor power cycle ${name}\` restarts a halted machine, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
   if (!isTarget(machine)) return [{ ...byRule('medium-halts'), message, hint, node: node.name }];
 
   requestConsent(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
@@ -203,7 +203,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
     args: { ...methodArgs, from },
     because: 'Talos restarts after the wipe',
     waitsFor: [`wipe-by-network/${name}`],
-    waitingFor: `${name} to answer in maintenance`,
+    waitingFor: `${name} to answer in maintenance mode`,
     estimateMs: rebootMs(node),
   });
   planSystemVolumeWipe(draft, name, [`boot-wiped/${name}`]);
@@ -317,7 +317,7 @@ function preparePowerCut(
       : hasCluster
         ? registered?.ready === true && 'does not answer, but Kubernetes reports it Ready'
         : 'does not answer, and neither does the Kubernetes API';
-  const loss = `${name} ${risk}: whatever runs on it loses its power without a drain`;
+  const loss = `${name} ${risk}, so its workloads would lose power without a drain`;
   if (mayServe && risk !== false) requestConsent(draft, { action, subject: name, node: name, loss, need: 'required' });
 
   return { args: { was: isAnswering(seen) ? 'other' : 'silent', isPlane, force, repairs: true }, findings: [] };

@@ -144,7 +144,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
   ]);
   for (const { spec } of stopped) names.delete(spec.name);
   const message =
-    'the Kubernetes API does not answer: Ichor cannot tell whether any running nodes are missing from the cluster file';
+    'the Kubernetes API does not answer, so Ichor cannot tell whether any running nodes are missing from the cluster file';
   if (names.size === 0)
     return input.observation.kubernetes.kind === 'read' ? [] : [{ ...byRule('may-stay-on'), message }];
 
@@ -167,8 +167,8 @@ export function requestConsentIfApiIsDown(draft: Draft, action: 'reboot' | 'stop
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
   const loss =
     action === 'stop' || hasPlane
-      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can tolerate losing it`
-      : `no control plane answers: after a boot, ${node} would neither answer nor start pods until a control plane is back`;
+      ? `the Kubernetes API does not answer, so ${node} cannot be drained. Ichor also cannot tell whether the cluster can tolerate losing it`
+      : `no control plane answers. After a boot, ${node} would neither answer nor start pods until a control plane is back`;
   requestConsent(draft, {
     action,
     subject: node,
@@ -226,9 +226,9 @@ function refusePreparedMove({ node, facts }: NodeObservation): void {
 
   throw new IchorError(
     'refused',
-    `${node} would boot with the network of another place: an earlier run has prepared its move`,
+    `${node} would boot with the network of another location, because an earlier run has prepared its move`,
     {
-      hint: `${NOTHING_CHANGED} \`ichor plan\` says how to continue or cancel the move.`,
+      hint: `${NOTHING_CHANGED} \`ichor plan\` shows how to continue or cancel the move.`,
     },
   );
 }
@@ -270,8 +270,8 @@ export function restartInstructions(cluster: Cluster): string {
       : `Machines that are off stay off until somebody switches them on${virtual.length === 0 ? '' : ' (`ichor apply` does it for virtual machines)'}.`;
   const etcd =
     planes.length === 1
-      ? `Begin with ${planes[0]?.name ?? 'the control plane'}: etcd and Kubernetes come back with it.`
-      : `Begin with the control planes: etcd and Kubernetes come back by themselves once ${needed} of ${planes.length} run.`;
+      ? `Begin with ${planes[0]?.name ?? 'the control plane'}, which brings back etcd and Kubernetes.`
+      : `Begin with the control planes. etcd and Kubernetes recover automatically once ${needed} of ${planes.length} run.`;
 
   return `${power} ${etcd} The workers and all pods follow. \`ichor status --watch\` shows the progress.`;
 }

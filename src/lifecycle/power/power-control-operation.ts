@@ -84,7 +84,7 @@ export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false
 
   return {
     ...basePowerOperation('boot', node, add),
-    idle: `${node} waits in maintenance: there is nothing to wipe`,
+    idle: `${node} is in maintenance mode, so there is nothing to wipe`,
     stoppedHint: mayBeOffHint(node),
     end: (run) =>
       from === 'bios'
@@ -135,5 +135,5 @@ async function endRestart(
 ): Promise<Ending> {
   const seen = nodeIn(await observer.observe({ nodes: [node], facts: [], kubernetes: false }, signal), node);
   if (seen?.reached.kind !== 'maintenance') return { exit: 0, message: `${node} ${what}, and Talos answers` };
-  return { exit: 0, message: `${node} ${what}, and waits in maintenance`, next: 'ichor apply' };
+  return { exit: 0, message: `${node} ${what}, and is in maintenance mode`, next: 'ichor apply' };
 }

@@ -82,7 +82,7 @@ function planStartWithConsent(draft: Draft, node: NodeSpec, isOff: boolean): Fin
 
   return staysOffFinding(node, 'Ichor cannot tell whether it is already installed', {
     state: isOff ? 'is powered off' : 'does not answer',
-    alternative: `; so does ${confirmText([`start:${name}`])}`,
+    alternative: `, and so does ${confirmText([`start:${name}`])}`,
   });
 }
 
@@ -95,7 +95,7 @@ function staysOffFinding(node: NodeSpec, why: string, { state = 'is powered off'
 }
 
 function planStart(draft: Draft, node: NodeSpec, { mayInsertIso }: { readonly mayInsertIso: boolean }): void {
-  const because = `${node.name} is to be installed, and does not answer`;
+  const because = `${node.name} is due to be installed, but does not answer`;
   if (!mayInsertIso || node.boot.primary !== 'redfish') return planPowerOn(draft, node.name, because);
   const choice = { source: 'cd', url: mediaImageOf(draft.input.cluster, node).urls.iso } as const;
   return void planPowerCycle(draft, node.name, { choice, force: false, because });

@@ -16,7 +16,7 @@ import { usesNetworkVolumes } from './steps/release-volumes.ts';
 import { rollBack } from './steps/boot-again.ts';
 import { readRefusedSettings, type RefusedSettings } from '../talos-upgrade/index.ts';
 
-const ACCEPTED_WORK_CONTINUES = 'A node finishes any request that it has accepted; `ichor status` shows its state.';
+const ACCEPTED_WORK_CONTINUES = 'A node finishes any request that it has accepted. `ichor status` shows its state.';
 
 /** The hint for an interrupted command that a second run resumes. */
 export const RUN_AGAIN = `${ACCEPTED_WORK_CONTINUES} Run the same command again for the rest.`;
@@ -43,7 +43,7 @@ export function rebootAll(): Operation {
     command: 'ichor reboot',
     sends: 'none',
     withoutLease: 'runs',
-    stoppedHint: `${ACCEPTED_WORK_CONTINUES} The same command would reboot every node again; \`ichor reboot NODE\` takes one that is left.`,
+    stoppedHint: `${ACCEPTED_WORK_CONTINUES} The same command would reboot every node again. Use \`ichor reboot NODE\` for the remaining nodes.`,
     plan: planRebootAll,
     end: ({ input }) => ({ exit: 0, message: `every node of ${input.cluster.name} has rebooted and is back` }),
   };
@@ -70,8 +70,8 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
   if (rollBack.among(plan.steps).length === 0)
     return {
       exit: 2,
-      message: `an earlier rollback of ${node} was killed, and this run only cleaned up after it; the node runs ${runs ?? 'an unknown version'} now`,
-      hint: 'Run this again only if the node still runs the image that you want to roll back: each rollback switches between the two installed images.',
+      message: `an earlier rollback of ${node} was killed, and this run only cleaned up after it. The node runs ${runs ?? 'an unknown version'} now`,
+      hint: 'Run this again only if the node still runs the image that you want to roll back. Each rollback switches between the two installed images.',
     };
 
   const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
@@ -81,7 +81,7 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
     exit: 0,
     message: `${node} has booted its other image${runs === undefined ? '' : `, Talos ${runs}`}`,
     hint: isOther
-      ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Set \`talos:\` in the file to the version that the node should run.`
+      ? `The file specifies ${wants}, so the next \`ichor apply\` would upgrade the node again. Set \`talos:\` in the file to the version that the node should run.`
       : '`ichor plan` shows whether the running image matches the cluster file.',
   };
 }

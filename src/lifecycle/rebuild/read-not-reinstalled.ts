@@ -45,7 +45,7 @@ export async function readNotReinstalled(
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),
       message: `${whoTurnsCniOff(cluster)}, so the new cluster has no pod network until you install one`,
-      hint: 'Install it yourself after the rebuild, such as with your helmfile, and run `ichor apply` again. Or set it in `network.cni`: `ichor import cluster` in an empty folder generates that setting from the running cluster.',
+      hint: 'Install it yourself after the rebuild, such as with your helmfile, and run `ichor apply` again. Or set it in `network.cni`: `ichor import cluster` in an empty directory generates that setting from the running cluster.',
     },
     lost.length > 0 && {
       ...byRule('not-reinstalled'),

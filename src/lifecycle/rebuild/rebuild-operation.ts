@@ -197,7 +197,7 @@ const UNCHECKED_CHAIN: Consent = {
 
 const RESUMED: Finding = {
   ...byRule('rebuild-continues'),
-  message: 'an earlier rebuild wiped the machines but did not complete: this run finishes it, and wipes nothing',
+  message: 'an earlier rebuild wiped the machines but did not complete. This run finishes it and wipes nothing',
   hint: '`--again` wipes the machines again.',
 };
 
@@ -208,7 +208,7 @@ function isWiping({ steps }: Plan): boolean {
 function refuseDuringClusterRebuild({ cluster, observation }: PlanInput): void {
   if (!observation.nodes.some((seen) => rebuildMarkOn(seen) === 'cluster')) return;
   throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not finished`, {
-    hint: `${NOTHING_CHANGED} Finish it first: \`ichor apply\`.`,
+    hint: `${NOTHING_CHANGED} Run \`ichor apply\` to finish it first.`,
   });
 }
 

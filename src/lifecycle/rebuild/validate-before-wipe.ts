@@ -86,12 +86,12 @@ function checkByTables({ parts: { tools }, plan }: Run, install: Install): void 
     throw refusal(
       name,
       problems,
-      `No node runs Talos ${options.talos}, so Ichor has judged by the rules that it knows. ${doubts.length > 0 ? acceptanceHint(doubts) : ''}`,
+      `No node runs Talos ${options.talos}, so Ichor checked the config against its built-in rules. ${doubts.length > 0 ? acceptanceHint(doubts) : ''}`,
     );
 }
 
 function refusal(node: string, problems: readonly string[], remark = ''): IchorError {
   return new IchorError('refused', `${node} would refuse its config after the wipe: ${problems.join('; ')}`, {
-    hint: `${NOTHING_CHANGED} Correct the setting; \`ichor render --node ${node}\` shows the config of a new machine. ${remark}`.trim(),
+    hint: `${NOTHING_CHANGED} Correct the setting. \`ichor render --node ${node}\` shows the config of a new machine. ${remark}`.trim(),
   });
 }

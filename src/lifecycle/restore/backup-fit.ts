@@ -56,7 +56,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   const fits = secretKeys.map((used) => ({ ...used, fit: tryDecryptionKeys(used, keys) }));
   const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
   const ownBundle =
-    'If your secrets bundle is older than the backup, pull the current one. If `ichor backup verify` passes, you can also reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';
+    'If your secrets bundle is older than the backup, pull the current one. If `ichor backup verify` passes, you can also reset the machines, and run `ichor restore` in an empty directory: it unpacks the bundle of the backup.';
   if (!hasCa && !fits.some(({ fit }) => fit === 'decrypts'))
     throw refusal(
       `${path} is not a backup of this cluster: ${node} has neither the backup's Kubernetes CA nor the key that encrypts its Secrets`,

@@ -25,7 +25,7 @@ export function lostEndpointFinding({ input }: Draft, { node, seen }: ObservedNo
 export function cutOffFinding({ node: { name } }: ObservedNode): Finding {
   return {
     ...byRule('restore-leaves-out'),
-    message: `${name} does not join the restored etcd: without discovery it looks for the members only at the endpoint`,
+    message: `${name} does not join the restored etcd, because without discovery it looks for the members only at the endpoint`,
     hint: '`ichor apply` adds it once the endpoint has moved.',
   };
 }
@@ -37,7 +37,7 @@ export function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode)
     return {
       ...finding,
       message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
-      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods still cache data from before the restore.`,
+      hint: `Run ${reboot} after \`ichor apply\`, because its kubelet and pods still cache data from before the restore.`,
     };
 
   const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
@@ -46,6 +46,6 @@ export function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode)
     message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
     hint: isNew
       ? '`ichor apply` adds it afterwards.'
-      : `If the node is still running, run ${reboot} afterwards: its kubelet and pods still cache data from before the restore.`,
+      : `If the node is still running, run ${reboot} afterwards, because its kubelet and pods still cache data from before the restore.`,
   };
 }

@@ -178,7 +178,7 @@ function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: read
   if (first !== undefined) return first;
 
   throw new IchorError('unreachable', 'no control plane answers', {
-    hint: `${NOTHING_CHANGED} \`ichor discover\` lists the machines that answer; set any new MACs or addresses in the cluster file.`,
+    hint: `${NOTHING_CHANGED} \`ichor discover\` lists the machines that answer. Set any new MACs or addresses in the cluster file.`,
   });
 }
 
@@ -268,7 +268,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
 function askForConsents(draft: Draft, { from, controlPlanes }: RestoreSource, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
   if (etcd.liveEvidence !== undefined) {
-    const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
+    const loss = `The running cluster is rolled back to the data ${from}. Everything that Kubernetes has stored since then is lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
 

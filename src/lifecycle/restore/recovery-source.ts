@@ -56,9 +56,9 @@ export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, 
   const others =
     survivors.length === 0
       ? ''
-      : ` ${present} is saved on this computer first; to recover from that one, specify a file that does not exist.`;
+      : ` ${present} is saved on this computer first. To recover from that one, specify a file that does not exist.`;
 
-  return `The data comes from ${path}, ${age}: later writes are lost.${others}`;
+  return `The data comes from ${path}, ${age}. Later writes are lost.${others}`;
 }
 
 function survivorsIn({ nodes }: Observation): readonly string[] {

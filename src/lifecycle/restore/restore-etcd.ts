@@ -24,7 +24,7 @@ export function controlPlanesOf({ input, inventory }: Draft): readonly ObservedN
 /** Asks for consent to abandon a control plane. If two abandoned nodes later returned with the old data, they would form their own quorum. */
 export function askToForget(draft: Draft, node: string, subject: string = node): void {
   const loss = `Ichor cannot tell whether the old etcd is still on ${node}, which must never start from an old disk again`;
-  const hint = 'Bring back every control plane that still exists, since etcd may then recover by itself.';
+  const hint = 'Bring back every control plane that still exists, since etcd may then recover automatically.';
   requestConsent(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
 }
 
@@ -77,7 +77,7 @@ export function addRecovery(draft: Draft, recovery: Recovery): void {
       `wait-configured/${first.name}`,
       ...after,
     ]),
-    waitingFor: `etcd on ${first.name} to be a healthy voter`,
+    waitingFor: `etcd on ${first.name} to be a healthy member`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
 }

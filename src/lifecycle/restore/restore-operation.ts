@@ -51,7 +51,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     // Load the configs only if a new machine needs one. Otherwise a problem with a feature's secret or a patch could needlessly fail the restore.
     sends: 'configs-if-planned',
     withoutLease: 'runs',
-    stoppedHint: 'Run the same command again: it restarts the restore.',
+    stoppedHint: 'Run the same command again to restart the restore.',
     read: async (deps, input, signal) => ({
       look: await requireIntactDatabase(snapshot),
       planes: await readControlPlanes(deps, input, signal),
@@ -248,8 +248,8 @@ function lossText({ now, cluster, observation, rendered }: PlanInput, database: 
   const age = database.takenAt === undefined ? 'exact age unknown' : `${ageText(now - database.takenAt)} old`;
   return [
     `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
-    'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
-    'The backup holds no files of pods, so it brings back none that are erased. GitOps will apply its repository again.',
+    'Objects that were created or changed since then are lost. Deleted objects come back, and their Jobs may run again.',
+    'The backup does not contain the files of pods, so it cannot bring back erased files. GitOps will apply its repository again.',
     ...cluster.nodes.flatMap((node) => {
       const seen = nodeIn(observation, node.name);
       return (seen && volumesAfterInstall(node, seen, rendered.get(node.name)?.config ?? '')) ?? [];
@@ -268,6 +268,7 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
       `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
     former.length > 0 &&
       `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove NODE\` deletes them afterwards`,
-    newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
+    newer.length > 0 &&
+      `the backup has no Node ${newer.join(', ')}, so labels and taints that were set by hand are lost`,
   ].flatMap((message) => (message === false ? [] : { ...byRule('backup-differs'), message }));
 }

@@ -87,7 +87,7 @@ function addBundleWarningsAndConsents(
   if (copy === undefined && dropped.length === 0)
     draft.findings.push({
       ...byRule('no-bundle-copy'),
-      message: `${file} will be the only copy of the new secrets: a second, encrypted copy needs an age recipient, and none is set`,
+      message: `${file} will be the only copy of the new secrets, because no age recipient is set for a second, encrypted copy`,
       hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
     });
 
@@ -121,20 +121,21 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
     ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
     ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
   ];
+  const safeguard = `Commit ${file}. Older copies of it are out of date, including those in earlier backups.`;
   const hints = [
     ...plan.findings
       .filter(({ rule }) => rule === NOT_ROTATED)
       .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
-    `Commit ${file}: older copies of it are out of date, including those in earlier backups.`,
+    safeguard,
     ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
     ...(ids.includes('secrets-key')
       ? [
-          'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes the key once those backups are gone.',
+          'The old Secrets key stays for older backups. `ichor rotate secrets-key --drop-old` removes the key once those backups are gone.',
         ]
       : []),
     ...(isAll
       ? [
-          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate FILE --age KEY`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate FILE --age KEY`). Older backups still hold the old secrets, so rotate again after you restore one onto blank machines.',
         ]
       : []),
     ...(hasVolumeBackup(input.cluster)
@@ -146,6 +147,7 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
     exit: 0,
     message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,
     hint: hints.join('\n'),
+    safeguard,
     next: configs.length > 0 ? configs.join(' && ') : undefined,
   };
 }

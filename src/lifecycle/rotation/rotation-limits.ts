@@ -20,7 +20,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
   if (unlisted !== undefined)
     throw new IchorError(
       'refused',
-      `${unlisted.name} belongs to the cluster and is not in the file: the rotation would lock it out`,
+      `${unlisted.name} belongs to the cluster but is not in the file, so the rotation would lock it out`,
       {
         hint: `${NOTHING_CHANGED} Add the node to the cluster file, or remove it with \`ichor remove ${shellWord(unlisted.name)}\`.`,
       },
@@ -39,7 +39,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
     if (rotation.kind === 'unread')
       throw new IchorError(
         'unreachable',
-        `${spec.name} does not answer (${rotation.why}): the rotation would lock it out`,
+        `${spec.name} does not answer (${rotation.why}), so the rotation would lock it out`,
         {
           hint: `${NOTHING_CHANGED} Bring the node back, or remove it with \`ichor remove ${shellWord(spec.name)}\`.`,
         },
@@ -47,7 +47,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
 
     if (rotation.value.hasStaged)
       throw new IchorError('refused', `${spec.name} runs a config that differs from the one for its next boot`, {
-        hint: `${NOTHING_CHANGED} \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
+        hint: `${NOTHING_CHANGED} \`ichor apply\` finishes an interrupted change. \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
 
@@ -105,7 +105,7 @@ export function obstacleOf(
       message: 'the control planes can hold only one Secrets key, and replacing it would make every Secret unreadable',
       hint: isOld
         ? 'Upgrade to Talos 1.14, then run `ichor rotate secrets-key`.'
-        : 'The control plane config is still in the format of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
+        : 'The control plane config is still in the format of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it. Then run `ichor rotate secrets-key`.',
     };
   }
 
@@ -177,7 +177,9 @@ function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly st
   return {
     'talos-ca': ['every existing talosconfig stops working'],
     'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],
-    'etcd-ca': ['all control planes reboot at once, without a drain; etcd and the Kubernetes API are down meanwhile'],
+    'etcd-ca': [
+      'all control planes reboot at once, without a drain, so etcd and the Kubernetes API are down meanwhile',
+    ],
     'bootstrap-token': [pause],
     'aggregator-ca': [hasOverlap ? undefined : 'metrics-server and other aggregated APIs may fail briefly', pause],
     'service-account-key': [
@@ -188,7 +190,7 @@ function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly st
     ],
     'secrets-key': [pause],
     'kubernetes-ca': [
-      'every existing kubeconfig stops working; pods lose the API until all workloads are restarted',
+      'every existing kubeconfig stops working, and pods lose the API until all workloads are restarted',
       pause,
     ],
     'cluster-secret': ['nodes cannot discover each other until all have the new secret'],

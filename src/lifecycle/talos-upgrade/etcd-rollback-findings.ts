@@ -39,10 +39,10 @@ export function etcdRollbackFindings(
   return [
     {
       ...byRule('etcd-no-way-back'),
-      message: `etcd moves to 3.7 when the ${isAlone ? '' : 'last '}control plane is upgraded to Talos ${NEWER}, and then does not start on Talos 1.13`,
+      message: `etcd moves to 3.7 when the ${isAlone ? '' : 'last '}control plane is upgraded to Talos ${NEWER}. After that, etcd no longer starts on Talos 1.13`,
       hint: isAlone
         ? `A rollback needs ${reopen} first.`
-        : `To keep a rollback possible, leave one control plane on 1.13; otherwise a rollback needs ${reopen} first.`,
+        : `To keep a rollback possible, leave one control plane on 1.13. Otherwise a rollback needs ${reopen} first.`,
     },
   ];
 }

@@ -27,7 +27,11 @@ export async function prepareRollback(
 
   // Rollback switches to the other of two images, which after Talos' own fallback is the failed one.
   if (!runsNewImage(seen) || otherNextBoot(seen) !== undefined)
-    throw refusal(node, 'it is not seen to run the new image as its default', '`ichor plan` shows what it runs.');
+    throw refusal(
+      node,
+      'Ichor could not confirm that the new image is its default',
+      '`ichor plan` shows what it runs.',
+    );
 
   const draft = draftOf(input);
   const { args } = planEtcdRollback(draft, seen);

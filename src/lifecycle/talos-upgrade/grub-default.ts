@@ -70,11 +70,11 @@ export function unknownDefaultFindings(draft: Draft, spec: NodeSpec): readonly F
   if (seen === undefined || !hasUnknownDefault(seen)) return [];
 
   const message = `${node} runs the image from before its last upgrade, and Ichor cannot tell whether that is GRUB's default`;
-  const hint = `If you chose it in the boot menu, run \`ichor rollback ${shellWord(node)}\` before anything else. If the node started it by itself, it is the default.`;
+  const hint = `If you chose it in the boot menu, run \`ichor rollback ${shellWord(node)}\` before anything else. If the node booted it automatically, it is the default.`;
   if (!wasPlanned(draft, `upgrade/${node}`))
     return [findingAboutNode(spec, { ...byRule('other-next-boot'), message, hint })];
 
-  const loss = `${message}: if not, the upgrade overwrites it`;
+  const loss = `${message}. If it is not, the upgrade overwrites it`;
   requestConsent(draft, { action: 'install', subject: node, node, need: 'required', loss, hint });
   return [];
 }

@@ -42,7 +42,7 @@ export function planInstaller(
     draft.differences.push({
       node,
       differences: lacked,
-      why: 'the file pins an image without these extensions: they are not in effect until `image.schematic` or `image.installer` is changed or removed',
+      why: 'the file pins an image without these extensions, so they are not in effect until `image.schematic` or `image.installer` is changed or removed',
     });
 
   const state = installerState(seen, installer);
@@ -72,7 +72,7 @@ export function planInstaller(
   draft.differences.push({
     node,
     differences: driftDifferences(drift),
-    ...consentReason`Ichor cannot tell whether this installer is the one that was installed. ${confirmFlag([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
+    ...consentReason`Ichor cannot tell whether this installer is the one that was installed. ${confirmFlag([`install:${node}`])} installs it, with a reboot. \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
 
   return { kind: 'same' };
@@ -138,7 +138,7 @@ export function installerKindFindings(
       findingAboutNode(node, {
         ...byRule('installer-kind-changes'),
         message: `${node.name}: the upgrade changes ${what}`,
-        hint: `If that is not meant, correct ${key}.`,
+        hint: `If that is not intended, correct ${key}.`,
       }),
     );
 }

@@ -69,7 +69,7 @@ export function planRevert(
       },
       because,
       impact: 'reboot',
-      preconditions: ['every control plane is a healthy voter of etcd, and etcd keeps quorum without this node'],
+      preconditions: ['every control plane is a healthy etcd member, and etcd keeps quorum without this node'],
       facts: factDigests(draft, observed, ['bootId']),
       waitingFor: `${node.name} to come back`,
       estimateMs: rebootMs(node),
@@ -98,6 +98,6 @@ export function refuseBypassedDefault(observed: NodeObservation): void {
   const entries = bypassedDefault(observed);
   if (entries === undefined) return;
   throw new IchorError('refused', `${observed.node} must not reboot: ${nextBootText(entries)}`, {
-    hint: `That image was passed over in the boot menu, or its installer failed. \`ichor rollback ${shellWord(observed.node)}\` makes the running image the default, and reboots into it.`,
+    hint: `That image was skipped in the boot menu, or its installer failed. \`ichor rollback ${shellWord(observed.node)}\` makes the running image the default, and reboots into it.`,
   });
 }

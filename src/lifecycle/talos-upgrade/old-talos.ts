@@ -49,7 +49,7 @@ export function etcd36Obstacles(
   return [
     {
       ...byRule('etcd-too-old'),
-      message: `${node.name} cannot get Talos ${talos} yet: ${behind.join(', ')}, and etcd 3.6 could then demote voters or bring removed members back`,
+      message: `${node.name} cannot get Talos ${talos} yet: ${behind.join(', ')}, and etcd 3.6 could then demote members or bring removed members back`,
       hint: `First bring all control planes to Talos ${BEFORE_ETCD_36.talos}, and a pinned \`cluster.etcd.image\` to ${BEFORE_ETCD_36.etcd}.`,
     },
   ];

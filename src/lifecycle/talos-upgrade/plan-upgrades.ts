@@ -171,8 +171,8 @@ function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Fi
   return [
     toNodeFinding(node, {
       ...byRule('boot-server-follows'),
-      message: `${node.name} boots from the network at every start: after the upgrade its boot server must serve ${talos}`,
-      hint: '`ichor serve netboot` serves the new version automatically; for another server run `ichor export netboot` right after the upgrade.',
+      message: `${node.name} boots from the network at every start, so after the upgrade its boot server must serve ${talos}`,
+      hint: '`ichor serve netboot` serves the new version automatically. For another server, run `ichor export netboot` right after the upgrade.',
     }),
   ];
 }
@@ -204,7 +204,7 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpg
     impact: 'upgrade',
     preconditions: [
       ...(isStuck ? [] : ['it is running, and its Node is Ready']),
-      'every control plane is a healthy voter of etcd, and etcd keeps quorum without this node',
+      'every control plane is a healthy etcd member, and etcd keeps quorum without this node',
       'it can pull the installer in its present state',
     ],
     facts: factDigests(draft, observed, ['talos', 'schematic', 'extensions']),
@@ -290,7 +290,7 @@ function versionIncompatibilities(
       finding.rule === 'talos-downgrade'
         ? {
             ...finding,
-            hint: `Set \`talos\` to ${running} or later; \`ichor rollback NODE\` boots the previous image.`,
+            hint: `Set \`talos\` to ${running} or later. \`ichor rollback NODE\` boots the previous image.`,
           }
         : finding,
     );

@@ -44,9 +44,9 @@ export function lostExtensions({
   return [
     {
       ...byRule('extensions-removed'),
-      message: `${node} runs ${removed.join(', ')}, and the image that the file asks for does not have ${them}: the upgrade removes ${them}${orphansText}`,
+      message: `${node} runs ${removed.join(', ')}, but the image in the file does not include ${them}, so the upgrade removes ${them}${orphansText}`,
       ...(orphans.length === 0
-        ? { hint: `To keep ${them}: image: { extensions+: [${removed.join(', ')}] }` }
+        ? { hint: `To keep ${them}, write image: { extensions+: [${removed.join(', ')}] }` }
         : {
             subject: orphans.join(', '),
             hint: `Remove that config too, or list ${them} under \`image.extensions\` again.`,

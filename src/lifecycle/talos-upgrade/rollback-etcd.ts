@@ -37,7 +37,7 @@ export function planEtcdRollback(
 
   const settings = valueOf(facts.configKinds)?.etcd ?? { args: [] };
   const named = other.isKnown ? `Talos ${other.talos}` : `Talos ${minorOf(other.talos)}`;
-  const onOther = other.isKnown ? `${node} goes back to ${named}, where` : `if ${node} ran ${named} before,`;
+  const onOther = other.isKnown ? `${node} rolls back to ${named}, where` : `if ${node} ran ${named} before,`;
   const ask = (why: string, hint: string, args: EtcdArguments = {}) => {
     const message = `${onOther} ${why}`;
     requestConsent(draft, {

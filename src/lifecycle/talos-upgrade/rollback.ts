@@ -144,5 +144,5 @@ function unsupportedKubernetes({ node, facts }: NodeObservation, other: OtherIma
 }
 
 function rollbackText(node: string, { talos, isKnown }: OtherImage): string {
-  return isKnown ? `${node} goes back to Talos ${talos}` : `${node} may go back to Talos ${minorOf(talos)}`;
+  return isKnown ? `${node} rolls back to Talos ${talos}` : `${node} may roll back to Talos ${minorOf(talos)}`;
 }

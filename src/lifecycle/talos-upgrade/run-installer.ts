@@ -108,7 +108,7 @@ export async function runInstaller(
 function leftOnDisk(output: string): string {
   if (output.includes('pre-flight checks failed')) return '';
   return output.includes('failed to install grub')
-    ? "The new image is already GRUB's default: `ichor apply` corrects that, and the node must not reboot before. "
+    ? "The new image is already GRUB's default. Do not reboot the node until `ichor apply` has corrected that. "
     : NO_ROLLBACK_HINT;
 }
 
@@ -136,7 +136,7 @@ export async function assertRollbackPossible(node: OpenNode): Promise<void> {
     'refused',
     `${node.name} may have nothing to roll back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
     {
-      hint: `The node runs as before; a rollback could boot a half-written image. Set a working image in the cluster file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
+      hint: `The node runs as before, and a rollback could boot a half-written image. Set a working image in the cluster file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
     },
   );
 }

@@ -42,7 +42,7 @@ export function sealedKeyObstacles(
       message: `the TPM ${alone.length > 0 ? 'holds' : 'may still hold'} the only key of ${names} on ${node.name}, and would not release it to ${installer}, which has other signing keys than the running image`,
       hint:
         alone.length > 0
-          ? `With the former installer in the file, add a second key in another slot, such as \`nodeID\` or \`kms\`, apply it, and run ${reboot}. Keep that key until the upgrade is done.`
+          ? `With the previous installer in the file, add a second key in another slot, such as \`nodeID\` or \`kms\`, apply it, and run ${reboot}. Keep that key until the upgrade is done.`
           : `Run ${reboot}, so that Talos writes the other keys to the volumes, and then \`ichor apply\`.`,
     },
   ];

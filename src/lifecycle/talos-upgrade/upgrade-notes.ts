@@ -82,10 +82,10 @@ export function newerReleaseFindings({ cluster, observation }: PlanInput): reado
 }
 
 function unknownReleaseText(talos: string): string | undefined {
-  if (isNewerThanCatalogue(talos)) return `this Ichor has no upgrade notes for Talos ${talos}`;
+  if (isNewerThanCatalogue(talos)) return `this version of Ichor has no upgrade notes for Talos ${talos}`;
   const newest = recommendedRelease(talos);
   if (compareVersions(talos, newest) <= 0) return undefined;
-  return `this Ichor does not know Talos ${talos}: the newest release of that minor that it knows is ${newest}`;
+  return `this version of Ichor does not know Talos ${talos}. The newest patch release that it knows is ${newest}`;
 }
 
 interface Node {

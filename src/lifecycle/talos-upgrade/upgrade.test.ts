@@ -112,7 +112,7 @@ describe('the run', () => {
 
     expect(reviewed).toMatchObject({
       exit: 2,
-      message: expect.stringContaining('which is not in the reviewed plan'),
+      message: expect.stringContaining('which the reviewed plan does not include'),
     });
     expect(free.exit).toBe(0);
     expect(asked).toEqual([

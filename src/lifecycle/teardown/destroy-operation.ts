@@ -75,7 +75,7 @@ export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & {
       const rest =
         unwipedNodes(plan).length === 0
           ? 'wiped and out of the cluster'
-          : 'out of the cluster; it did not answer, and was not wiped by this run';
+          : 'out of the cluster. It did not answer, so this run did not wipe it';
       const hint = `Delete \`nodes.${node}\` from the file, or \`ichor apply\` brings it back. ${externalCleanupHint(input.cluster, node) ?? ''}`;
       return { exit: 0, message: `${node} is ${rest}`, hint: hint.trim() };
     },

@@ -24,11 +24,11 @@ export function outlivingFindings(
     kept.length > 0 && {
       ...byRule('volumes-outlive'),
       message: `these volumes outlive the cluster, and nothing will refer to them: ${kept.map(({ claim, driver, handle }) => `${claim} (${driver}: ${handle})`).join('; ')}`,
-      hint: 'Save `kubectl get pv -o yaml` to reuse these volumes later, or delete their claims first to free the space.',
+      hint: 'Save `kubectl get pv -o yaml` to reuse these volumes later, or delete their PVCs first to free the space.',
     },
     keep !== undefined && {
       ...byRule('secrets-outlive'),
-      message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets are destroyed with it`,
+      message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}. All other Secrets are destroyed with it`,
     },
   ];
 

@@ -60,10 +60,10 @@ export function planLeaving(
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (hasOpenPort(seen) && registered?.ready === true)
     throw new IchorError('refused', `${name} still runs, but its Talos API does not answer`, {
-      hint: `${NOTHING_CHANGED} Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.`,
+      hint: `${NOTHING_CHANGED} Restart the node so that it can leave the cluster gracefully, or switch it off for good. Then run this again.`,
     });
 
-  const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
+  const loss = `${name} does not answer, so it cannot leave the cluster gracefully. If it boots from its old disk again, it will disturb the cluster`;
   const hint = 'Switch the node on, unless it is gone for good.';
   if (isUnseen && !isStopped)
     requestConsent(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
@@ -86,7 +86,7 @@ export function toleranceFindings({ inventory }: Draft, name: string): readonly 
   return [
     {
       ...byRule('etcd-two-left'),
-      message: `without ${name}, etcd has two members and survives no failure: if either is down, so is the Kubernetes API`,
+      message: `without ${name}, etcd has only two members. If either one goes down, the Kubernetes API goes down too`,
       hint: 'Add a third control plane, or remove another one.',
     },
   ];
@@ -95,8 +95,8 @@ export function toleranceFindings({ inventory }: Draft, name: string): readonly 
 function notWipedFinding(node: string): Finding {
   return {
     ...byRule('not-wiped'),
-    message: `${node} does not answer: this run neither drains nor wipes it`,
-    hint: "Unless an earlier run has wiped this machine, wipe its disk before it boots again: the disk has the cluster's keys, so the machine would rejoin.",
+    message: `${node} does not answer, so this run neither drains nor wipes it`,
+    hint: "Unless an earlier run has wiped this machine, wipe its disk before it boots again. The disk has the cluster's keys, so the machine would rejoin.",
     node,
   };
 }
@@ -127,13 +127,13 @@ function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): vo
           ? `${NOTHING_CHANGED} Bring the other control planes back first.`
           : voters === 1
             ? `${NOTHING_CHANGED} Add another control plane first.`
-            : `${NOTHING_CHANGED} Without \`--keep-disk\` the node leaves etcd by itself before it is wiped.`,
+            : `${NOTHING_CHANGED} Without \`--keep-disk\` the node leaves etcd gracefully before it is wiped.`,
     });
 
   shutDown.add(draft, {
     node: node.name,
     args: { force: false },
-    because: `it leaves the cluster; its disk stays as it is, and if it booted again ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
+    because: `it leaves the cluster and keeps its disk. If it booted again, ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
     impact: 'reboot',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['stage']),

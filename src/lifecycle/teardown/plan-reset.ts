@@ -159,7 +159,7 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
 
   throw new IchorError(
     'refused',
-    `${name} is in maintenance mode and cannot be reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
+    `${name} is in maintenance mode and cannot be reset, so ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
     {
       hint: `${NOTHING_CHANGED} Give the machine a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
     },
@@ -252,7 +252,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     'refused',
     `etcd would not let ${seen.node} leave: ${away.join(', ')} ${plural(away.length, 'is', 'are')} unavailable`,
     {
-      hint: `${NOTHING_CHANGED} A member can leave a three-member etcd only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
+      hint: `${NOTHING_CHANGED} A member can leave a three-member etcd only while all three are up. Bring the others back first. ${GIVE_UP_HINT}`,
     },
   );
 }

@@ -56,7 +56,7 @@ export function classifyMachine(draft: Draft, node: NodeSpec, { isRebuilt }: Tea
   if (hasSystemVolumesLeft(draft, seen)) return 'half-wiped';
   if (machine !== undefined || !keepsEphemeral(seen)) return 'empty';
 
-  throw new IchorError('refused', `${node.name} waits in maintenance and still has its EPHEMERAL partition`, {
+  throw new IchorError('refused', `${node.name} is in maintenance mode and still has its EPHEMERAL partition`, {
     hint: `A machine in maintenance mode cannot be reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
   });
 }

@@ -96,7 +96,7 @@ function fetchesConfig({ seen }: WipeContext): Obstacle {
   const argument = kernelArgsOf(seen).find((one) => /^talos\.config(\.inline)?=(?!none$)/.test(one));
   if (argument === undefined) return undefined;
   return {
-    why: `boots with \`${argument.split('=')[0]}\`: after a wipe it fetches a config by itself, and does not wait in maintenance`,
+    why: `boots with \`${argument.split('=')[0]}\`, so after a wipe it fetches a config automatically instead of waiting in maintenance mode`,
     hint: 'Remove the kernel argument from the image or boot script, and reboot the node.',
   };
 }
@@ -105,7 +105,7 @@ function nothingToBoot({ node, wholeDisk, hasBootServer }: WipeContext): Obstacl
   if (!wholeDisk || isContainer(node) || otherMedia(node).length > 0) return undefined;
   if (needsSharedBootServer(node)) return checkBootServer(node, hasBootServer);
   return {
-    why: 'has nothing to boot once its system disk is wiped: the file names no other boot medium',
+    why: 'has nothing to boot once its system disk is wiped, because the file specifies no other boot media',
     hint: 'Put a USB drive or the network after the disk in the boot order, and set `boot: { primary: usb }` or `pxe`.',
   };
 }
@@ -144,7 +144,7 @@ function checkBootServer(node: NodeSpec, hasBootServer: boolean): Obstacle {
   const drive = media.includes('usb') ? 'the USB drive is plugged in, or that ' : '';
   return {
     why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
-    hint: `Check that ${drive}the boot server is running. If \`ichor serve netboot\` runs on another computer and keeps its own records, it cannot know of the wipe: it needs --standalone.`,
+    hint: `Check that ${drive}the boot server is running. If \`ichor serve netboot\` runs on another computer and keeps its own records, it cannot know of the wipe, so it needs --standalone.`,
   };
 }
 

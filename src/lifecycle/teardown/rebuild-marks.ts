@@ -47,9 +47,9 @@ export async function clearEndingNote(notes: Notes | undefined): Promise<void> {
 }
 
 const BEFORE_WIPE =
-  'Nothing was wiped. Without that record a repeated run could wipe the new machines. Repair the state directory or store, and run this again.';
+  'Nothing was wiped. Without that record a repeated run could wipe the new machines. Repair the state directory or shared store, and run this again.';
 const AFTER_BUILD =
-  'The machines are rebuilt. Repair the state directory or store, then run `ichor apply`, which wipes nothing.';
+  'The machines are rebuilt. Repair the state directory or shared store, then run `ichor apply`, which wipes nothing.';
 
 function noteErrorHandler(hint: string): (reason: unknown) => never {
   return (cause) => {
@@ -81,7 +81,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
   }
 
   throw new IchorError('unreachable', `${name} may still have the mark of an unfinished rebuild or restore: ${why}`, {
-    hint: 'Run `ichor apply`: it removes the mark, and wipes nothing.',
+    hint: 'Run `ichor apply`, which removes the mark and wipes nothing.',
   });
 }
 

@@ -24,7 +24,7 @@ export function reset(
     node,
     sends: 'none',
     withoutLease: 'runs',
-    idle: `${node} waits in maintenance: there is nothing to wipe`,
+    idle: `${node} is in maintenance mode, so there is nothing to wipe`,
     stoppedHint: RUN_AGAIN,
     plan(input) {
       const plan = planOnNode(input, node, (draft) => {
@@ -117,7 +117,7 @@ export function remove({
     end({ input, plan }) {
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, externalCleanupHint(input.cluster, node)].filter(Boolean).join(' ');
-      const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
+      const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '. It did not answer, so this run did not wipe it' : ''}`;
       return { exit: 0, message, hint: hint === '' ? undefined : hint };
     },
   };

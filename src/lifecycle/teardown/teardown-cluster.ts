@@ -168,7 +168,7 @@ function refuseUnlisted(draft: Draft): void {
     );
 
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
-    const loss = `${name} is an etcd member that is not in the file, and is not wiped: it must never start with its old disk again`;
+    const loss = `${name} is an etcd member that is not in the file, so Ichor does not wipe it. It must never start with its old disk again`;
     requestConsent(draft, { action: 'forget', subject: name, loss, need: 'required' });
   }
 }
@@ -176,7 +176,7 @@ function refuseUnlisted(draft: Draft): void {
 function notWipedFinding(node: NodeSpec): Finding {
   return findingAboutNode(node, {
     ...byRule('not-wiped'),
-    message: `${node.name} does not answer: this run does not wipe it`,
+    message: `${node.name} does not answer, so this run does not wipe it`,
     hint: "Unless an earlier run has wiped this machine, its disk has the cluster's keys and data.",
   });
 }

@@ -44,7 +44,7 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
       draft,
       node,
       work,
-      'It may be installing after an earlier rebuild, so it is not wiped unseen. If its console shows that it is dead, add `--again`.',
+      'It may be installing after an earlier rebuild, so Ichor does not wipe it without reaching it. If its console shows that it is dead, add `--again`.',
     );
 
   if (state === 'unseen') return planDeadOrSilent(draft, node, work);

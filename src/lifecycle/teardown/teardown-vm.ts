@@ -74,7 +74,7 @@ export function planVmWipe(
     node: name,
     because: 'it boots its image with an empty disk',
     waitsFor: replaced === undefined ? [] : [replaced],
-    waitingFor: `${name} to come up in maintenance`,
+    waitingFor: `${name} to come up in maintenance mode`,
     estimateMs: ESTIMATES_MS.reachVirtual,
   });
   if (hasLeft) return;

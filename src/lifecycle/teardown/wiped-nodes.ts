@@ -69,7 +69,7 @@ async function writeNote(notes: Notes | undefined, nodes: WipedNodes): Promise<v
 
 function noteError(cause: unknown): IchorError {
   return new IchorError('failed', `the rebuild cannot use its record \`${NOTE}\`: ${messageOf(cause)}`, {
-    hint: 'Without it, a repeated run could wipe a machine that is installing. Repair the state directory or store, and run this again.',
+    hint: 'Without it, a repeated run could wipe a machine that is installing. Repair the state directory or shared store, and run this again.',
     cause,
   });
 }

@@ -54,7 +54,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
 function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
   const { node, machine } = subject;
   const vm = `VM ${machine.vmid} on ${machine.host}`;
-  const loss = `Ichor takes over ${vm} for ${node.name}: Ichor will change the VM to match the cluster file, and delete it on request`;
+  const loss = `Ichor takes over ${vm} for ${node.name}. It will change the VM to match the cluster file, and delete it on request`;
   if (offerConsent(draft, 'adopt', node.name, loss)) {
     const because = 'it has the UUID or MAC address of the node, and you consent';
     const waitingFor = `${vm} to get Ichor's mark`;
@@ -138,7 +138,7 @@ function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly Ha
   const whyDelayed = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
   if (whyDelayed !== undefined) return reportUnchanged(draft, node, differences, whyDelayed);
 
-  const loss = `${node.name} tries another network: if the new settings are wrong, the only control plane is unreachable for 2 minutes`;
+  const loss = `${node.name} tries another network. If the new settings are wrong, the only control plane is unreachable for 2 minutes`;
   if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
       draft,

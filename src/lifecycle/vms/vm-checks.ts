@@ -15,7 +15,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
       findingAboutNode(node, {
         ...byRule('foreign-vm'),
         message: `${node.name}: the virtual machine ${machine.vmid} exists${machine.name === undefined ? ', and the token has no permission to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not create it`,
-        hint: 'The VM is not changed. Choose another `proxmox.vmid`; or, if it is the right one, set its MAC address as `mac` and adopt it.',
+        hint: 'The VM is not changed. Choose another `proxmox.vmid`. If it is the right VM, set its MAC address as `mac` and adopt it.',
       }),
     ];
 
@@ -24,7 +24,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
   return [
     findingAboutNode(node, {
       ...byRule('vm-snapshot'),
-      message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
+      message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}, and a rollback to it would bring old etcd data back`,
       hint: 'Remove the snapshot in Proxmox. To back up etcd, use `ichor backup`.',
     }),
   ];

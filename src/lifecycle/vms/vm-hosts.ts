@@ -112,7 +112,7 @@ function migratedVmFindings(cluster: Cluster, observation: Observation): readonl
           }
         : {
             ...byRule('vm-on-other-host'),
-            message: `the VM of ${node.name} is on ${hostOf(node)}, but the cluster file names ${node.proxmox?.host}`,
+            message: `the VM of ${node.name} is on ${hostOf(node)}, but the cluster file specifies ${node.proxmox?.host}`,
             hint: 'Ichor never migrates a VM. Migrate it in Proxmox VE, or correct `proxmox.node`.',
           },
     ),

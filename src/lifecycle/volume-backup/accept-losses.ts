@@ -40,7 +40,7 @@ export const acceptLosses = defineStep<ClusterStep<{ claims: Texts }>>({
   describe: ({ args }) =>
     `accept that ${args.claims.join(', ')} ${args.claims.length === 1 ? 'is' : 'are'} not restored`,
   outcome: ({ args }) => ({
-    does: args.claims.map((claim) => `leave ${claim} without its former files, and keep their backups`),
+    does: args.claims.map((claim) => `leave ${claim} without its previous files, and keep its backups`),
     goal: `accept the loss of ${counted(args.claims.length, 'PVC')}`,
   }),
   action: {
@@ -62,7 +62,7 @@ export const acceptLosses = defineStep<ClusterStep<{ claims: Texts }>>({
       const losses = { due: due.filter(({ claim }) => !args.claims.includes(claim)), accepted: [...kept, ...lost] };
       await writeVolumeLosses(server, losses, { signal });
 
-      return { kind: 'accepted', evidence: 'the loss is accepted, and the backups stay' };
+      return { kind: 'accepted', evidence: 'recorded that the restore was skipped' };
     },
   },
 });

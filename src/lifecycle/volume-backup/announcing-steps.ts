@@ -48,7 +48,7 @@ export function withRestoreSteps(
       times: restores.map(timeOf),
       keeps: restores.flatMap(({ claim, keepsFiles }) => (keepsFiles ? claim : [])),
     },
-    because: 'the run loses the files of these PVCs, or an interrupted one has',
+    because: 'this run or an interrupted one erases the files of these PVCs',
     impact: 'live',
     waitsFor: steps.map(({ id }) => id),
     waitingFor: 'the restore of the PVCs',

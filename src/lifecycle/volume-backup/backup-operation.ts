@@ -17,7 +17,7 @@ export function backUpVolumes(): Operation<readonly LocalPathClaim[]> {
     sends: 'none',
     withoutLease: 'refused',
     idle: 'there is no PVC to back up',
-    stoppedHint: 'A backup that has started goes on in the cluster. `ichor backup list` shows the finished ones.',
+    stoppedHint: 'A backup that has started continues in the cluster. `ichor backup list` shows the finished ones.',
     async read({ tools }, { cluster }, signal) {
       if (tools.volumeBackups === undefined)
         throw new IchorError('invalid-input', `${cluster.file} does not have the feature volume-backup`, {

@@ -132,7 +132,7 @@ function refuseUnknownHistories(selection: VolumeSelection, { backups, targets }
 }
 
 const NO_CLAIM_HINT =
-  'Create the PVC, or wait until GitOps has. `ichor restore --volumes NAMESPACE/NAME --history ID` restores into another PVC.';
+  'Create the PVC, or wait until GitOps creates it. `ichor restore --volumes NAMESPACE/NAME --history ID` restores into another PVC.';
 
 function obstacleOf(
   { claim, place, choice }: Choice,
@@ -165,7 +165,7 @@ function nothingToRestoreError(findings: readonly Finding[], wasAsked: boolean):
 
   if (!wasAsked) {
     lines.unshift('no PVC has lost its files');
-    hints.unshift(`${NOTHING_CHANGED} To set sound PVCs back to a backup, add --time, or name them.`);
+    hints.unshift(`${NOTHING_CHANGED} To restore a healthy PVC from a backup, add --time or specify the PVC.`);
   }
 
   return new IchorError('refused', lines.join('\n'), { hint: hints.join(' ') || undefined });
@@ -190,7 +190,7 @@ function openChoiceError(choices: readonly Choice[], { time }: VolumeSelection):
   const advice =
     suggested.length < choices.length
       ? 'Ichor cannot tell whether files were lost between them, so look at the application’s data. Then add `--history ID`.'
-      : `Choose with --history. \`${command}\` takes the files that were lost first, or else the present history.`;
+      : `Choose one with --history. \`${command}\` restores the files that were lost first. If none were lost, it uses the current history.`;
 
   return new IchorError('refused', ['a PVC has several histories:', ...lines].join('\n'), {
     hint: `${NOTHING_CHANGED} ${advice}`,

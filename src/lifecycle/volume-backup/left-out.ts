@@ -10,7 +10,7 @@ export interface LeftOut {
   readonly staysDue?: boolean;
 }
 
-export const HAS_NEW_FILES = 'an interrupted run was to restore it, but it has new files by now';
+export const HAS_NEW_FILES = 'an interrupted run was going to restore it, but it now has new files';
 
 export function leftOutText({ claim, history, why, isSuperseded }: LeftOut): {
   readonly message: string;

@@ -51,7 +51,7 @@ export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, 
 
 function consentFor({ claim, node, place }: Restored): Consent {
   const consent = { action: 'erase', subject: `pvc/${claim}`, need: 'required' } as const;
-  if (node !== undefined) return { ...consent, ...dataLoss(node, `the present files of the PVC ${claim}`) };
+  if (node !== undefined) return { ...consent, ...dataLoss(node, `the current files of the PVC ${claim}`) };
 
   return place.kind === 'stranded'
     ? { ...consent, loss: `the PVC ${claim} is deleted and created again, since ${place.host} has left the cluster` }
@@ -70,7 +70,7 @@ function nextPhase({ steps }: Draft, estimateMs: number, waitingFor: string) {
 }
 
 function addBinding(draft: Draft, restored: readonly Restored[]): void {
-  const replacing = nextPhase(draft, 5_000, 'the old PVC to go');
+  const replacing = nextPhase(draft, 5_000, 'the old PVC to be deleted');
   for (const { claim, place } of restored) {
     if (place.kind !== 'stranded') continue;
 
@@ -86,7 +86,7 @@ function addBinding(draft: Draft, restored: readonly Restored[]): void {
 
 export function planBinding(draft: Draft, claims: Texts): Draft {
   if (claims.length > 0)
-    bindClaims.add(draft, { ...nextPhase(draft, 10_000, 'the PVCs to get a folder'), args: { claims } });
+    bindClaims.add(draft, { ...nextPhase(draft, 10_000, 'the PVCs to get a directory'), args: { claims } });
 
   return draft;
 }
@@ -118,7 +118,7 @@ function addSteps(
     fetchVolumes.add(draft, { ...fetching, ...where, args });
   }
 
-  const proving = nextPhase(draft, 5_000, 'the store');
+  const proving = nextPhase(draft, 5_000, 'the bucket');
   for (const { where, replaced } of saved) proveStore.add(draft, { ...proving, ...where, args: { claims: replaced } });
 
   const jobs = [...new Set(uses.filter(isJob).map(({ title }) => title))];
@@ -127,7 +127,7 @@ function addSteps(
   const workloads = [...new Set([...Object.keys(observation.stoppedWork?.workloads ?? {}), ...stoppableTitles(uses)])];
   stopUsers.add(draft, { ...nextPhase(draft, 10_000, 'the pods to stop'), args: { claims, workloads } });
 
-  const saving = nextPhase(draft, 15_000, 'the backup of the present files');
+  const saving = nextPhase(draft, 15_000, 'the backup of the current files');
   for (const { where, replaced } of saved) saveReplaced.add(draft, { ...saving, ...where, args: { claims: replaced } });
 
   const swapping = nextPhase(draft, 5_000, 'the swap');

@@ -112,7 +112,7 @@ async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: A
   if (open === undefined)
     return {
       kind: 'unusable',
-      why: `its folder is on ${claim.host}, which is not Ready`,
+      why: `its directory is on ${claim.host}, which is not Ready`,
       hint: `If that node is gone for good, run \`ichor remove ${node}\`, and then this again.`,
     };
 
@@ -121,7 +121,7 @@ async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: A
   if (!claim.path.startsWith(`${folder}/`) || coverageOf(cluster, node, claim) === 'elsewhere')
     return {
       kind: 'unusable',
-      why: `volume-backup does not cover its folder ${claim.path} on ${node}`,
+      why: `volume-backup does not cover its directory ${claim.path} on ${node}`,
       hint: `Give ${node} the features local-path and volume-backup, and leave local-path's \`pathPattern\` as it is.`,
     };
 
@@ -134,7 +134,7 @@ async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access
   if (nodes.some(({ metadata }) => [metadata.name, metadata.labels['kubernetes.io/hostname']].includes(host)))
     return {
       kind: 'unusable',
-      why: `its folder is on ${host}, which is not in the cluster file`,
+      why: `its directory is on ${host}, which is not in the cluster file`,
       hint: `If that node is gone for good, run \`kubectl delete node ${host}\`, and then this again.`,
     };
 
@@ -158,7 +158,7 @@ async function readUnboundPlace(claim: string, { observation }: PlanInput, acces
     return {
       kind: 'unusable',
       why: 'it is not a PVC of local-path now',
-      hint: 'Get the files with restic itself, as docs/guide/volume-restore.md shows.',
+      hint: 'Get the files directly with restic, as docs/guide/volume-restore.md shows.',
     };
 
   return { kind: 'unbound' };

@@ -236,7 +236,7 @@ async function withoutUnplaced(sorting: Sorting, run: Run): Promise<Sorting> {
 
     for (const candidate of own) {
       room -= neededBytes(candidate.backup);
-      if (room < 0) reasons.set(candidate, node === undefined ? 'it got no folder' : `it no longer fits on ${node}`);
+      if (room < 0) reasons.set(candidate, node === undefined ? 'it got no directory' : `it no longer fits on ${node}`);
     }
   }
 

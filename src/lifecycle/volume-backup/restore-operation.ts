@@ -25,7 +25,7 @@ export function restoreVolumes(selection: VolumeSelection): Operation<VolumeRest
     sends: 'none',
     withoutLease: 'refused',
     stoppedHint:
-      'Each PVC has either its former files or the restored ones. Run the same command again, or `ichor apply` to start what may still be stopped.',
+      'Each PVC has either its previous files or the restored ones. Run the same command again, or `ichor apply` to start what may still be stopped.',
     read: (deps, input, signal) => readVolumeRestore(selection, deps, input, signal),
     plan: (input, facts) => planVolumeRestore(input, selection, facts),
     perform: performRestore,
@@ -70,7 +70,9 @@ export async function putBack({ engine, steps, parts, request }: Run): Promise<v
 
   const outcomes = await runSteps(engine, last, deadline.signal);
   if (outcomes.some(({ kind }) => kind !== 'done'))
-    request.onNote?.('warning: workloads may still be stopped, and GitOps paused. `ichor apply` puts them back.');
+    request.onNote?.(
+      'warning: workloads may still be stopped, and GitOps paused. `ichor apply` restarts and resumes them.',
+    );
 }
 
 async function end(run: Run): Promise<Ending> {
@@ -86,7 +88,7 @@ async function end(run: Run): Promise<Ending> {
   const leftOut = [
     ...plan.findings.filter(({ rule }) => rule === 'volume-restore-leaves-out'),
     ...unplaced.map((claim) => ({
-      message: `${claim} cannot be restored: it got no folder on any node`,
+      message: `${claim} cannot be restored: it got no directory on any node`,
       hint: '`kubectl describe pvc` and the events of its namespace show why. Then run this again.',
     })),
   ];
@@ -107,7 +109,11 @@ async function end(run: Run): Promise<Ending> {
 
   if (saveReplaced.among(steps).length === 0) return { exit: 0, message };
 
-  return { exit: 0, message, hint: 'The replaced files are a history of their own in `ichor backup list`.' };
+  return {
+    exit: 0,
+    message,
+    hint: 'Ichor backed up the replaced files. `ichor backup list` shows them as a separate history.',
+  };
 }
 
 /** Resolves with the workloads that are still not ready at the deadline. */

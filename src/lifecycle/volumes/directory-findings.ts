@@ -29,7 +29,7 @@ export function newDirectoryFindings({ steps }: Draft): readonly Finding[] {
   return [...groupBy(directories, ({ args }) => args.volume)].map(([id, alike]) => ({
     ...byRule('volume-on-ephemeral'),
     message: `the data in ${mountPathOf(id)} of ${nodeNames(alike.map(({ node }) => node))} will be stored on EPHEMERAL, which a restore, reset or rebuild erases`,
-    hint: 'No etcd backup holds it. docs/guide/first-volume.md copies it out and back, also onto a second disk.',
+    hint: 'No etcd backup holds it. docs/guide/first-volume.md shows how to copy it out and back, or move it to a second disk.',
   }));
 }
 

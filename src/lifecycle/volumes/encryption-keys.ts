@@ -43,6 +43,16 @@ export function keyRisks(observed: NodeObservation, wanted: string): readonly Ke
   return [...risks, ...lostEncryption(differences, volumes)];
 }
 
+/** The documents of encrypted volumes that gain or lose a key. Talos writes the keys when it next opens the volume. */
+export function documentsWithChangedKeys({ facts }: NodeObservation): readonly string[] {
+  const volumes = valueOf(facts.volumes) ?? [];
+  const keys = (valueOf(facts.config)?.differences ?? []).filter(VOLUME_KEYS.isEntry);
+
+  return [...new Set(keys.map(({ document }) => document))].filter(
+    (document) => volumeOf(document, volumes)?.isEncrypted === true,
+  );
+}
+
 function volumeOf(document: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
   return volumes.find(({ id }) => id === volumeIdOf(document));
 }
@@ -116,20 +126,20 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk, isAlone:
     case 'all-replaced':
       return error(
         'encryption-keys-replaced',
-        `${document} replaces all of its encryption keys: nothing could unlock the volume after the next boot`,
-        `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then remove the old key.`,
+        `${document} replaces all of its encryption keys, so nothing could unlock the volume after the next boot`,
+        `Add the new key in another slot beside the old one. Run \`ichor apply\` and \`ichor reboot ${name}\`. Then remove the old key.`,
       );
     case 'not-booted':
       return error(
         'encryption-key-removed',
-        `${document} loses a key, and the node has not booted since its config was changed: the other keys may not unlock the volume yet`,
+        `${document} loses a key, and the node has not booted since its config was changed. The other keys may not unlock the volume yet`,
         `Run \`ichor reboot ${name}\`, then \`ichor apply\`.`,
       );
     case 'not-written':
       return error(
         'encryption-key-not-written',
         `${document} loses a key, and Talos could not write all its keys to the volume`,
-        `\`ichor talosctl ${name} -- get volumestatus -o yaml\` says why. Correct that and reboot the node.`,
+        `\`ichor talosctl ${name} -- get volumestatus -o yaml\` shows why. Correct that and reboot the node.`,
       );
   }
 }
@@ -157,7 +167,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
     .map(({ document, path }) =>
       findingAboutNode(node, {
         ...byRule('encryption-format-stays'),
-        message: `${node.name}: ${document} changes ${path}; the volume keeps the old value until it is recreated`,
+        message: `${node.name}: ${document} changes ${path}, but the volume keeps the old value until it is recreated`,
       }),
     );
 }

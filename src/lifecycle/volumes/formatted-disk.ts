@@ -9,7 +9,12 @@ import { matchingDisks, type VolumeNeed } from './volume-needs.ts';
 import type { VolumeWork } from './volume-work.ts';
 
 /** `formats` follows the word "format", and `diskModel` describes the disk. */
-export type FormatArguments = { formats?: string; diskModel?: string };
+export type FormatArguments = {
+  formats?: string;
+  diskModel?: string;
+  /** The install creates the volume on the system disk, which the plan already lists as erased. */
+  joinsInstall?: 'plain' | 'encrypted';
+};
 
 /** Returns no arguments if the volume exists, needs no disk, or goes to the disk that the plan names for the install. */
 export function formatArguments(work: VolumeWork, { volume, present }: VolumeNeed): FormatArguments {
@@ -32,13 +37,18 @@ function formatAfterInstall(work: VolumeWork, volume: DeclaredVolume): FormatArg
   const candidates = candidateDisks(volume, asInstalled(work));
   const { disks, systemPath } = candidates;
 
+  const onSystemDisk: FormatArguments =
+    volume.kind === 'system' ? {} : { joinsInstall: volume.isEncrypted ? 'encrypted' : 'plain' };
+
   if (disks.length === 0)
-    return volume.match === 'system_disk' ? {} : { formats: `the disk that matches \`${volume.match}\`` };
+    return volume.match === 'system_disk' ? onSystemDisk : { formats: `the disk that matches \`${volume.match}\`` };
 
   const existsAlready = disks.some(({ contents }) => contents.includes(volume.id));
   const goesToInstallDisk = disks.length === 1 && disks[0]?.devPath === systemPath;
 
-  return existsAlready || goesToInstallDisk ? {} : formatAmong(work, volume, candidates);
+  if (existsAlready) return {};
+
+  return goesToInstallDisk ? onSystemDisk : formatAmong(work, volume, candidates);
 }
 
 /** Lists the disks that a volume's selector matches. */

@@ -105,7 +105,7 @@ function obstacleText({ facts }: NodeObservation, present: ObservedVolume | unde
     return `Talos cannot use the space of a deleted partition, since ${limit} follows it`;
 
   const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
-  return `${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`;
+  return `${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos cannot move partitions`;
 }
 
 function keepsSizeFinding(
@@ -124,7 +124,7 @@ function keepsSizeFinding(
     return findingAboutNode(node, {
       ...byRule('volume-keeps-size'),
       message: `${start}: ${obstacleText(observed, present, free)}`,
-      hint: 'The new maximum counts only when the volume is created again, with free space around it.',
+      hint: 'The new maximum applies only when the volume is created again, with free space around it.',
     });
 
   const isMissed = (isBelow && (free ?? 0) > MIB) || (isEdited === true && (isBelow || volume.hasRelativeMax === true));

@@ -31,6 +31,7 @@ import {
   nodeIdFindings,
   unencryptedFinding,
   unencryptedSystemVolumes,
+  documentsWithChangedKeys,
 } from './encryption-keys.ts';
 import { formatArguments } from './formatted-disk.ts';
 import { growingToSize, growthFindings } from './growth.ts';
@@ -303,6 +304,8 @@ export function planDocuments(
   );
   const adds = newMounts(work, except(documents, removed));
   const growing = grows.filter((document) => documents.includes(document));
+  const rekeys = documentsWithChangedKeys(observed).filter((document) => documents.includes(document));
+
   applyVolumes.add(draft, {
     node: node.name,
     item: wasPlanned(draft, `apply-volumes/${node.name}`) ? 'rest' : undefined,
@@ -317,6 +320,7 @@ export function planDocuments(
       removed: removed.length > 0 ? removed : undefined,
       adds: adds.length > 0 ? adds : undefined,
       grows: growing.length > 0 ? growing : undefined,
+      rekeys: rekeys.length > 0 ? rekeys : undefined,
       ...defaultsKeptOff(draft.input, observed),
     },
     because: `the running config differs in ${documents.join(', ')}`,
@@ -385,7 +389,7 @@ function otherDiskFindings(
     return [
       findingAboutNode(node, {
         ...byRule('volume-on-other-disk'),
-        message: `${node.name}: the disk of ${volume.id} (${present?.disk}) is gone, but Talos holds on to the volume until its next boot`,
+        message: `${node.name}: the disk of ${volume.id} (${present?.disk}) is gone, but Talos keeps the volume until its next boot`,
         hint: `\`ichor reboot ${shellWord(node.name)}\` creates it empty on the selected disk. To keep its data, put the old disk back first.`,
       }),
     ];
@@ -410,7 +414,7 @@ function undeclaredVolumeFindings(
     .map((volume) =>
       findingAboutNode(node, {
         ...byRule('volume-left'),
-        message: `${node.name}: ${volumeText(volume)} is no longer declared; its data ${volume.type === 'partition' ? 'and its partition stay' : 'stays'}`,
+        message: `${node.name}: ${volumeText(volume)} is no longer declared, but its data ${volume.type === 'partition' ? 'and its partition stay' : 'stays'}`,
         hint:
           volume.location === undefined
             ? undefined

@@ -79,7 +79,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const isRetyped = declared !== undefined && formerTypeOf(need) !== undefined;
   if (present !== undefined && storedType(present) === 'directory' && !isRetyped)
     throw new IchorError('refused', `${id} on ${node.name} is a directory, which Talos cannot wipe`, {
-      hint: `${NOTHING_CHANGED} Delete its claims, or delete its files from a pod that mounts it.`,
+      hint: `${NOTHING_CHANGED} Delete its PVCs, or delete its files from a pod that mounts it.`,
     });
 
   if (present === undefined || (present.partition === undefined && !isRetyped)) {

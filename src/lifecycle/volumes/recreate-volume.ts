@@ -102,7 +102,7 @@ function placementArguments(
 }
 
 function relayoutPreconditions({ node }: VolumeWork): readonly string[] {
-  const quorum = 'every control plane is a healthy voter of etcd, and etcd keeps quorum without this node';
+  const quorum = 'every control plane is a healthy etcd member, and etcd keeps quorum without this node';
   return [...(node.role === 'controlplane' ? [quorum] : []), 'its Node is Ready'];
 }
 
@@ -165,7 +165,7 @@ function whyOnlyByHand(
   if (!resetDropsPartitions(talos) && wipes !== undefined)
     return `a reset by Talos ${talos} keeps the partition, so Ichor could not verify the wipe`;
   if (!resetDropsPartitions(talos))
-    return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
+    return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance mode`;
 
   const reasons = need.change?.kind === 'destroys' ? need.change.reasons.join('; ') : '';
   if (ownerOf(work, talos).isAlone === true)

@@ -98,7 +98,7 @@ export function installDiskMoved(
   return [
     {
       ...byRule('install-disk-is-another'),
-      message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
+      message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, but Talos runs from ${system.devPath}`,
       hint: move,
     },
   ];
@@ -135,7 +135,7 @@ function existingInstallFindings(
     {
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
-      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is already installed on ${system.devPath}${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: the machine is not reinstalled, and boots the existing install with the new config`,
+      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is already installed on ${system.devPath}${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}. Ichor does not reinstall the machine, which boots the existing install with the new config`,
       hint: isBoard(node, system.devPath)
         ? boardHint(node, system.devPath, isElsewhere ? target : undefined)
         : BY_BOOT_MENU,

@@ -24,7 +24,7 @@ export function wipe({ node, volume }: { readonly node: string; readonly volume:
     plan: (input, { target, isEmpty }) => planWipe(input, target, isEmpty),
     end: ({ parts: deps, plan, facts: { target }, signal }) =>
       plan.steps.length === 0
-        ? { exit: 0, message: `${target.id} on ${node} is empty: there is nothing to wipe` }
+        ? { exit: 0, message: `${target.id} on ${node} is empty, so there is nothing to wipe` }
         : endingOf(deps, target, signal),
   };
 }
@@ -53,15 +53,15 @@ async function endingOf(deps: RunDeps, { node, id }: WipeTarget, signal: AbortSi
   const request = { nodes: [node.name], facts: ['volumes'], kubernetes: false } as const;
   const seen = nodeIn(await deps.observer.observe(request, signal), node.name);
   const volume = (seen === undefined ? undefined : valueOf(seen.facts.volumes))?.find((found) => found.id === id);
-  if (volume === undefined) return { exit: 0, message: `${id} on ${node.name} is gone` };
+  if (volume === undefined) return { exit: 0, message: `${id} on ${node.name} was deleted` };
 
   const files = id === 'EPHEMERAL' ? undefined : await filesOn(deps, node.name, volume, signal);
   const place = volume.location === undefined ? '' : `, on ${volume.location}`;
-  if (files === undefined) return { exit: 0, message: `${id} on ${node.name} is new${place}` };
-  if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} is new and empty${place}` };
+  if (files === undefined) return { exit: 0, message: `${id} on ${node.name} was recreated${place}` };
+  if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} was recreated empty${place}` };
 
   return {
     exit: 0,
-    message: `${id} on ${node.name} is new${place}; ${plural(files.length, 'one entry has', `${files.length} entries have`)} been written to it since`,
+    message: `${id} on ${node.name} was recreated${place}, and ${plural(files.length, 'one entry has', `${files.length} entries have`)} been written to it since`,
   };
 }

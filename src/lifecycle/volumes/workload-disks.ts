@@ -36,7 +36,7 @@ export function doubtAbout(work: VolumeWork, { devPath }: ObservedDisk): Finding
       attached.kind === 'read'
         ? `${node}: ${devPath} may be one of the volumes that Kubernetes has attached there: ${claims.slice(0, MAX_NAMED_CLAIMS).join(', ')}${more}`
         : `${node}: Ichor cannot tell whether Kubernetes has attached ${devPath} as a volume: ${attached.why}`,
-    hint: `Before you consent, check that it is the disk that you mean: \`ichor talosctl ${shellWord(node)} -- get disks\` shows its model and size.`,
+    hint: `Before you consent, check that it is the disk that you mean. \`ichor talosctl ${shellWord(node)} -- get disks\` shows its model and size.`,
   };
 }
 

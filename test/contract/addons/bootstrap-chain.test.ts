@@ -142,7 +142,7 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     const world = await chainWorld(CHAIN, { inside, git: helmRelease('kube-system', 'cilium', { devices: 'bond0+' }) });
     const { plan } = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
 
-    expect(plan.findings.find(({ rule }) => rule === 'bootstrap-fails')?.message).toContain('`devices` names bond0+');
+    expect(plan.findings.find(({ rule }) => rule === 'bootstrap-fails')?.message).toContain('`devices` lists bond0+');
   });
 
   const noHelm = { template: failing('not-found', 'no helm') };
@@ -153,9 +153,9 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     ['outside the Service range', CHAIN, dnsAt('10.43.0.10')],
     ['no HelmRelease or Application coredsn', CHAIN.replace('coredns', 'coredsn'), {}],
     ['no HelmRelease or Application cilum', CHAIN.replace('cilium', 'cilum'), {}],
-    ['opens none of the Secrets in Git', CHAIN, encryptedFor('age1other')],
+    ['decrypts none of the Secrets in Git', CHAIN, encryptedFor('age1other')],
     ['comes before the CNI', CHAIN.replace('cilium, coredns', 'coredns, cilium'), {}],
-    ["belongs to Talos' own CoreDNS", CHAIN, { hasTalosDns: true }],
+    ['belongs to the CoreDNS of Talos', CHAIN, { hasTalosDns: true }],
     [
       'needs the Secret flux-system/key',
       CHAIN,

@@ -52,7 +52,12 @@ test.each([
   ],
   [
     'agents on no node',
-    { values: { nodeSelector: { cni: 'cilium' } }, more: '', cause: /left every node/, name: '`nodeSelector' },
+    {
+      values: { nodeSelector: { cni: 'cilium' } },
+      more: '',
+      cause: /no longer runs on any node/,
+      name: '`nodeSelector',
+    },
   ],
   ['crashing agents', { values: CRASHING, more: ACCEPT, cause: /keeps crashing/, name: '`autoDirectNodeRoutes`' }],
 ])('values that cause %s are reverted', async (_, { values, more, cause, name }) => {
@@ -102,7 +107,7 @@ test.each([
   const { exit, hint } = await world.apply();
 
   expect(notes).toMatchObject([{ message: expect.stringMatching(why) }]);
-  expect([exit, hint]).toEqual([3, expect.stringMatching(/Nothing was taken back.*helm rollback/s)]);
+  expect([exit, hint]).toEqual([3, expect.stringMatching(/Nothing was reverted.*helm rollback/s)]);
   expect((await world.status()).causes.map(({ rule }) => rule)).toContain('pod-test-failed');
 });
 

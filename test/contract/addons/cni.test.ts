@@ -86,7 +86,7 @@ test('a link that the values of the CNI name must be on every node, before anyth
   const world = await withCni('{ cilium: { values: { devices: [wg7] } } }');
   const result = await world.apply();
 
-  expect(result).toMatchObject({ exit: 4, message: expect.stringMatching(/`devices` names wg7, and cp-1 has \w+/) });
+  expect(result).toMatchObject({ exit: 4, message: expect.stringMatching(/`devices` lists wg7, and cp-1 has \w+/) });
   const { platform } = (await world.plan()).observation;
   expect(platform).toMatchObject({ value: { addons: [], networkAgents: [] } });
 }, 600_000);

@@ -47,7 +47,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
     test('goes in one run with the flag of its first plan', async () => {
       const up = await upWith(before);
       const screen = await screenOf(await without(up));
-      const shown = /in one run: --confirm\s+(\S+)/.exec(screen)?.[1] ?? '';
+      const shown = /in one run, add: --confirm\s+(\S+)/.exec(screen)?.[1] ?? '';
 
       const result = await (await without(up, { confirmed: shown.split(',') })).apply();
 
@@ -86,7 +86,7 @@ test('a run whose changes all wait for consents shows its plan, and ends with on
 
   const flag = 'reboot:cp-1,sync:manifests';
   expect([held.exit, plans.length]).toEqual([2, 1]);
-  expect(held.hint).toBe(`\`ichor apply --confirm ${flag}\` gives every consent that is missing.`);
+  expect(held.hint).toBe(`\`ichor apply --confirm ${flag}\` gives all missing consents.`);
 
   const result = await (await operatorWorld(after, { inside: up, confirmed: flag.split(',') })).apply();
 

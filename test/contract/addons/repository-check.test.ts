@@ -80,8 +80,8 @@ test.each<[RegExp, Files]>([
     /^warning git-cycle .*hello → two → hello/,
     { ...app(PLAIN, { dependsOn: [{ name: 'hello' }] }), ...sync('hello', { dependsOn: [{ name: 'two' }] }) },
   ],
-  [/^warning git-secret-locked \S+two.a.yaml.*does not open this file$/, app(LOCKED)],
-  [/^warning git-secret-locked .*does not open/, { ...app(LOCKED, BY_FLAG), ...flag('sops-age') }],
+  [/^warning git-secret-locked \S+two.a.yaml.*cannot decrypt this file$/, app(LOCKED)],
+  [/^warning git-secret-locked .*cannot decrypt/, { ...app(LOCKED, BY_FLAG), ...flag('sops-age') }],
   [/^warning git-secret-locked .*hello has no `decryption`/, sync('hello', { decryption: undefined })],
   [/^notice git-operator-with-objects \S+issuer.yaml:1 .*ClusterIssuer own and cert-manager/, app(OPERATOR)],
   [
@@ -163,7 +163,7 @@ test.each<[string, Files]>([
 });
 
 test.each([
-  [/^warning git-path-missing .*no folder kubernetes.flx/, FLUX.replace('/flux', '/flx')],
+  [/^warning git-path-missing .*no directory kubernetes.flx/, FLUX.replace('/flux', '/flx')],
   [/^notice git-key-missing .*sops-age/, FLUX.replace(', ageKey: { env: AGE }', '')],
   [/^notice git-file-unreadable argo.a.yaml:3/, 'argocd: { repo: "https://git.example/ops", path: argo, checkout: . }'],
 ])('other settings of `gitops` give %s', async (finding, gitops) => {

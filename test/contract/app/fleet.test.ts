@@ -75,8 +75,8 @@ test('a folder is checked with a line for each cluster, without its base and pat
 });
 
 test.each([
-  ['apply fleet --yes', 'applying a folder of clusters requires --order'],
-  ['apply fleet --order test --yes', '--order names test'],
+  ['apply fleet --yes', 'applying a directory of clusters requires --order'],
+  ['apply fleet --order test --yes', '--order lists test'],
   ['apply fleet --order staging --confirm reboot:cp-1', 'does not say which cluster'],
   ['plan fleet --node cp-1', '--node works with only one cluster'],
   ['check fleet/patches', 'has no cluster file'],

@@ -33,7 +33,7 @@ test('three control planes come up with Cilium, then Argo CD, behind a VIP that 
   }
 
   expect(await ichor('plan')).toContain('Nothing to do');
-  expect(await ichor('drill vip --yes')).toMatch(/10\.0\.4\.100 went from cp-\d to cp-\d/);
+  expect(await ichor('drill vip --yes')).toMatch(/10\.0\.4\.100 moved from cp-\d to cp-\d/);
 });
 
 test('a running cluster gets a worker, a setting and a static address, and shows what others have changed', async () => {
@@ -81,7 +81,7 @@ features:
   await edit('  tailscale: { authKey: { env: KEY } }\n', '');
   const removal = await ichor('plan --verbose', 2);
 
-  expect(run).toContain('a pod that asks for a GPU sees it: tried on w-1');
+  expect(run).toMatch(/nvidia\S* passed its test/i);
   for (const seen of [/ext-tailscale/, /tailscale0/, /nvidia\.com\/gpu/, /nvidia-container-toolkit/, /watchdog0/])
     expect(status).toMatch(seen);
   expect(await witness.get('/api/v1/nodes/w-1')).toMatchObject({
@@ -149,7 +149,7 @@ test('volumes get the disks that were meant, EPHEMERAL shrinks by a wipe, and a 
 
   await edit('talos: v1.13.9', 'talos: v1.14.1');
   await edit('      disk: /dev/sda\n    volumes', '      disk: /dev/sdb\n    volumes');
-  expect(await ichor('apply --yes', 4)).toContain('`install.disk` matches /dev/sdb, and Talos runs from /dev/sda');
+  expect(await ichor('apply --yes', 4)).toContain('`install.disk` matches /dev/sdb, but Talos runs from /dev/sda');
 });
 
 test('a link that the values of the CNI name must be on every node', async () => {
@@ -157,7 +157,7 @@ test('a link that the values of the CNI name must be on every node', async () =>
     fileOf({ ...ONE, network: { cni: { cilium: { values: { devices: ['bond7'] } } } } }),
   );
 
-  expect(await ichor('apply --yes', 4)).toContain('`devices` names bond7, and cp-1 has');
+  expect(await ichor('apply --yes', 4)).toContain('`devices` lists bond7, and cp-1 has');
 });
 
 test('a VM that hangs has a link to its console, and is restarted through Proxmox VE', async () => {

@@ -90,7 +90,7 @@ test('the cluster of init', { timeout: 300_000 }, async () => {
   onNode({ boot: { primary: 'usb' } });
   const said = await carryOut(ichor, rebuild);
 
-  expect(said).toContain('the boot medium has Talos v1.13.9');
+  expect(said).toContain('the boot media has Talos v1.13.9');
   await expectSettled(ichor, simulation);
   expect(hasFile(simulation, 'm52', '/var/mnt/data/kept')).toBe(true);
 });
@@ -116,7 +116,7 @@ test('setup 0, whose USB drive keeps the Talos of the first day', { timeout: 600
   simulation.fault('lancer', { kind: 'file', path: '/var/local/kept' });
 
   await edit((file) => (file.talos = NEXT_TALOS));
-  expect(await ichor('plan', 2)).toContain('the upgrade outdates the USB drive');
+  expect(await ichor('plan', 2)).toContain('after the upgrade, you need to update the USB drive');
   await carryOut(ichor);
 
   await edit(({ nodes }) => Object.assign(nodes.acebase, WITH_EXTENSION));
@@ -124,7 +124,7 @@ test('setup 0, whose USB drive keeps the Talos of the first day', { timeout: 600
 
   const said = await carryOut(ichor, 'rebuild --node acebase --wipe-disk');
 
-  expect(said).toContain('the boot medium has Talos v1.13.0');
+  expect(said).toContain('the boot media has Talos v1.13.0');
   await expectSettled(ichor, simulation);
   expect(hasFile(simulation, 'lancer', '/var/local/kept')).toBe(true);
 });

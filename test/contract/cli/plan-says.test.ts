@@ -30,7 +30,7 @@ test.each([
 ])('the first plan for Talos %s', async (talos, notice) => {
   const { ichor } = await booted(file(talos));
 
-  expect(/this Ichor (.*? Talos v[\d.]+)/.exec(await ichor('plan', 2))?.[1]).toBe(notice);
+  expect(/this version of Ichor (.*? Talos v[\d.]+)/.exec(await ichor('plan', 2))?.[1]).toBe(notice);
 });
 
 test.each([
@@ -63,7 +63,7 @@ test('a cluster with a VIP from a patch', async () => {
   await edit('v1.14.1', 'v1.13.0');
   await edit('v1.36.3', 'v1.36.4');
   await edit('patches: [', 'patches: [{ cluster: { coreDNS: { disabled: true } } }, ');
-  expect(await ichor('plan', 2)).toContain("update kube-proxy and Talos' other manifests");
+  expect(await ichor('plan', 2)).toContain('update kube-proxy and the other Talos manifests');
 
   await edit('flannel', 'calico');
   expect(await ichor('plan', 4)).toContain('error:');

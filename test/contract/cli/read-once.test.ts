@@ -122,11 +122,37 @@ describe('a screen', { timeout: 300_000 }, () => {
     expect(count(asked, /\[y\/N\]/)).toBe(1);
 
     const refused = await screenOf(place, 'apply', 4);
-    expect(lastLine(refused)).toBe('  hint: If you want that, run it again with `--yes --confirm reboot:cp-1`.');
+    expect(lastLine(refused)).toBe('  hint: To give it, run the command again with `--yes --confirm reboot:cp-1`.');
 
     const confirmed = await screenOf(place, 'apply --yes --confirm reboot:cp-1', 0);
     for (const screen of [asked, refused, confirmed]) expect(count(screen, outage), screen).toBe(1);
     expect(count(confirmed, /pull|before the change/)).toBe(1);
+  });
+
+  test('begins a refusal with its reason, asks for no consent, and ends with what to do', async () => {
+    const place = await running(2);
+    const block = { apiVersion: 'v1alpha1', kind: 'NetworkDefaultActionConfig', ingress: 'block' };
+    const allow = {
+      apiVersion: 'v1alpha1',
+      kind: 'NetworkRuleConfig',
+      name: 'tcp',
+      portSelector: { ports: ['50000-50001', 6443], protocol: 'tcp' },
+      ingress: [{ subnet: '10.0.0.0/8' }],
+    };
+    const volumes = { more: { disk: { serial: 'ABSENT' }, size: '9GB' } };
+    const before = place.file();
+
+    for (const edit of [{ patches: [block, allow] }, { patches: [], volumes }]) {
+      place.edit((file) => Object.assign(file, before, edit));
+
+      for (const command of ['plan', 'apply --yes']) {
+        const screen = await screenOf(place, command, 4);
+
+        expect(screen).toMatch(/^(\S+ )?error: |^not done: /);
+        expect(screen).not.toMatch(/consent|Not changed on/);
+        expect(screen.trimEnd()).toMatch(/(\n {2}hint: |\nWhat to do\n).*$/);
+      }
+    }
   });
 
   test('ends with all the consents that its plan needs, which are enough for one run', async () => {
@@ -150,6 +176,16 @@ test.each([
     'Plan for home: x\ncp-1 is down and the API is down too\n[ 1 s] cp-1 is down and the API is down too',
     /said twice/,
   ],
+  ['an error among the notes', 'Plan for home: x\nNotes\n  - error: cp-2 has no disk [x]', /among the notes/],
+  [
+    'a consent above a refusal',
+    'Waiting for your consent on cp-1\nerror: no [x]\nnot done: Ichor refused the plan\n  hint: Fix it.',
+    /above the reason/,
+  ],
+  ['a refusal without advice', 'error: no [x]\nnot done: Ichor refused the plan', /what to do/],
+  ['a pointer', 'not done: a step failed on cp-1, see above', /points elsewhere/],
+  ['two results in a line', '[      1 s] ✓ cp-1  rebooted; Node Ready\ndone: home is up', /several results/],
+  ['a second "Next:"', 'done: home is up\nNext: ichor kubeconfig\nNext: ichor status', /second "Next:"/],
   ['an unknown flag', '  hint: Run `ichor reboot cp-1 --now`.', /--now/],
   ['a missing argument', 'Next: ichor rollback', /NODE/],
 ])('the rules of screens find %s', async (_, text, fault) => {

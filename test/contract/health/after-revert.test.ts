@@ -135,7 +135,7 @@ test('the end of a reverted run names the setting that the crash quotes, with it
   const { hint } = await (await edited(text, {}, SAVED)).apply();
 
   expect(hint?.split('\n')).toEqual([
-    `Undo or correct \`KubeletConfig.config.systemReserved.memory\` (cluster.yaml:${line}) in the file before the next \`ichor apply\`.`,
+    `Undo or correct \`machine.kubelet.extraConfig.systemReserved.memory\` (cluster.yaml:${line}) in the file before the next \`ichor apply\`.`,
     'No node has the change.',
   ]);
 });
@@ -146,7 +146,7 @@ test('a run says that it has rolled an image back, and does not miss the extensi
 
   const { message, conditions } = await world.apply();
 
-  expect(message).toContain('taken back on w-1, by a rollback of the image');
-  expect(JSON.stringify(world.events)).toContain('w-1 was rolled back to its former image and config');
+  expect(message).toContain('reverted on w-1 by rolling back the Talos image');
+  expect(JSON.stringify(world.events)).toContain('w-1 was rolled back to its previous image and config');
   expect(conditions?.filter(({ state }) => state === 'failed')).toEqual([]);
 });

@@ -110,7 +110,7 @@ describe('a worker that is rebooted', () => {
     const { steps, findings } = await previewOn(home, { verb: 'reboot', node: 'w-2' });
 
     expect(steps.map(({ id }) => id)).toContain('restart-node/w-2');
-    expect(findings.find(({ rule }) => rule === 'drain-budget')?.hint).toContain('refused before its first step');
+    expect(findings.find(({ rule }) => rule === 'drain-budget')?.hint).toContain('Otherwise Ichor refuses the run');
     expect(findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
   });
 

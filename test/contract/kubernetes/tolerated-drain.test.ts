@@ -49,7 +49,7 @@ test.each([
 
   const { text } = await lab.ichor(`${command} --yes`);
 
-  expect(text).toContain('w-1 is cordoned and drained of what can move (1 pod)');
+  expect(text).toContain('w-1 is cordoned and partly drained (1 pod)');
   expect(text).toMatch(
     /down until it is back: default\/p\S+, default\/p\S+ These PodDisruptionBudgets are not enforced/,
   );

@@ -196,7 +196,7 @@ export class Lab {
     const runs = this.#runs.slice(this.#runsAskedForReverts);
     this.#runsAskedForReverts = this.#runs.length;
 
-    return runs.flatMap((run) => run.said().match(/^.*take back the step.*$/gm) ?? []);
+    return runs.flatMap((run) => run.said().match(/^.*revert the step.*$/gm) ?? []);
   }
 
   /** Runs that overlap are not judged, since a change may come from either. */

@@ -41,7 +41,7 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     patchNode(lab, node, { machine: { kubelet: { extraArgs: { 'max-pods': 'many' } } } });
     const { text } = await lab.ichor(APPLY, 3).finally(() => lab.write(base));
 
-    expect(text).toMatch(/invalid argument .*many[^]*The change was taken back/);
+    expect(text).toMatch(/invalid argument .*many[^]*The change was reverted/);
     expect(lab.takeReverts()).toHaveLength(1);
     await lab.ichor(APPLY);
   },

@@ -22,7 +22,7 @@ export const backupAndRestore: Scenario = {
     const setBack = await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`);
 
     expect((await lab.ichor('backup list')).text).toContain('before-recovery.tar.age');
-    expect(setBack.text).toContain('w-1 step-done: it has rebooted');
+    expect(setBack.text).toContain('w-1 step-done: rebooted');
     await expectRestored(lab);
 
     for (const node of lab.nodes) await lab.machines.erase(node, ['STATE', 'EPHEMERAL']);

@@ -51,11 +51,11 @@ async function migrate(lab: Lab, network: object): Promise<void> {
   expect((await lab.ichor('apply --yes', 4)).text).toMatch(/experimental.*default\/closed.*interrupt:pod-network/s);
 
   const killed = lab.start(APPLY);
-  expect(await killed.says(/cp-1 step-done: .*no pod on flannel/), killed.said().slice(-4000)).toBe(true);
+  expect(await killed.says(/cp-1 step-done: .*all pods moved off flannel/), killed.said().slice(-4000)).toBe(true);
   await killed.stop('SIGKILL');
   const finished = await lab.ichor(APPLY);
 
-  expect(killed.said()).toContain('the etcd backup is verified');
+  expect(killed.said()).toContain('etcd backup saved');
   expect(finished.text).not.toContain('reboot-for-cni/cp-1');
   const sets = listAt(await lab.witness.get('/apis/apps/v1/namespaces/kube-system/daemonsets'), 'items');
   expect(sets.map((set) => at(set, 'metadata', 'name'))).toEqual(['cilium']);

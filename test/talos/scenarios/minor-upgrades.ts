@@ -122,7 +122,7 @@ export const memberMinor: Scenario = {
 
 export const memberMinorRollback: Scenario = {
   name: 'member-minor-rollback',
-  title: 'while two members have etcd 3.6, the third goes back to Talos 1.13 without a warning',
+  title: 'while two members have etcd 3.6, the third rolls back to Talos 1.13 without a warning',
   on: MEMBER,
   isRealOnly: true,
   minutes: 60,

@@ -85,7 +85,7 @@ function fallingBack(name: string, subject: string, change: (file: ClusterFile) 
 
       const { text, events } = await lab.ichor('apply --yes', 3);
 
-      expect(text).toMatch(/step-failed: .*back on its old network/);
+      expect(text).toMatch(/step-failed: .*reverted to its previous network/);
       expect(events.filter(({ kind }) => kind === 'step-failed')).toHaveLength(1);
 
       for (const node of lab.nodes)

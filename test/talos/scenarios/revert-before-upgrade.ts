@@ -30,7 +30,7 @@ export const revertBeforeUpgrade: Scenario = {
 
     const { text } = await lab.ichor('apply --yes', 3);
 
-    expect(text).toMatch(/The change was taken back on [^]*No node has the change/);
+    expect(text).toMatch(/The change was reverted on [^]*No node has the change/);
     expect(await configOf(lab, 'cp-1')).not.toContain(mark);
     expect(await lab.witness.get('/version')).toMatchObject({ gitVersion: `v${older}` });
 

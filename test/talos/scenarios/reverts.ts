@@ -61,8 +61,8 @@ async function breakByApply(lab: Lab, { cause, needsReboot }: BreakingEdit): Pro
   const consents = needsReboot === true ? `--confirm ${lab.nodes.map((node) => `reboot:${node}`).join(',')}` : '';
   const { text, events } = await lab.ichor(`apply --yes ${consents}`, 3);
   expect.soft(text).toMatch(cause);
-  expect.soft(text).toMatch(/The change was taken back on [^]*No node has the change/);
-  expect.soft(text).not.toContain('not sound again');
+  expect.soft(text).toMatch(/The change was reverted on [^]*No node has the change/);
+  expect.soft(text).not.toContain('still unhealthy');
 
   const sent = events.find((event) => event.kind === 'step-progress' && /^(accepted|by hand)/.test(event.message));
   const back = events.findLast(({ kind, step }) => kind === 'step-done' && step?.startsWith('revert/'));
@@ -75,13 +75,13 @@ async function breakByWatch(lab: Lab, { cause }: BreakingEdit): Promise<number> 
   const sentAt = Date.now();
 
   await expectSaid(lab, watch, /alert-firing.*ApplyFailed/);
-  expect.soft(watch.said()).not.toContain('has its former config');
+  expect.soft(watch.said()).not.toContain('has its previous config');
   const backAt = await timeOfRevert(lab, watch);
 
-  await expectSaid(lab, watch, /apply-failed.*The change was taken back on/);
+  await expectSaid(lab, watch, /apply-failed.*The change was reverted on/);
   const { text } = await watch.stop();
   expect.soft(text).toMatch(cause);
-  expect.soft(text).not.toContain('not sound again');
+  expect.soft(text).not.toContain('still unhealthy');
 
   return Math.round((backAt - sentAt) / 1000);
 }

@@ -86,7 +86,7 @@ function healingScenario(name: string, edits: Readonly<Record<string, Edit>>): S
 
         const outcome = await lab.start('apply --yes').ended;
         const seconds = secondsUntilBack(outcome);
-        const result = seconds === undefined ? 'not taken back' : `taken back after ${seconds} s`;
+        const result = seconds === undefined ? 'not reverted' : `taken back after ${seconds} s`;
         lab.log(`RESULT: ${id} ended with ${outcome.code}, ${result}`);
 
         if (outcome.code === 0 && HARMLESS.has(id)) {
@@ -94,7 +94,7 @@ function healingScenario(name: string, edits: Readonly<Record<string, Edit>>): S
           lab.log(`RESULT: ${id} does the witness application no harm`);
         } else {
           expect.soft([outcome.code, seconds], id).toEqual([3, expect.any(Number)]);
-          expect.soft(outcome.text, id).not.toContain('not sound again');
+          expect.soft(outcome.text, id).not.toContain('still unhealthy');
           for (const node of lab.nodes) expect.soft(await configOf(lab, node), `${id} on ${node}`).not.toContain(mark);
         }
 

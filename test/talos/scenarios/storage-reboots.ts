@@ -43,8 +43,8 @@ export const storageReboots: Scenario = {
     const { code, text } = await run.ended;
 
     expect(code, text.slice(-4_000)).toBe(0);
-    expect(text).not.toContain('going on, although');
-    expect(text).toMatch(/still attached.*restart the container of w-1.*has rebooted.*restart the container of cp-1/s);
+    expect(text).not.toMatch(/(going on|continuing), although/);
+    expect(text).toMatch(/still attached.*restart the container of w-1.*rebooted.*restart the container of cp-1/s);
 
     // The witness asks at the VIP, which Talos elects anew after the boot.
     await lab.eventually(() => nodeObject(lab, 'cp-1'));

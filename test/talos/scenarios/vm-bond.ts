@@ -53,7 +53,7 @@ export const singleBond: Scenario = {
     useBond(lab, SITE.vlan + 1);
     const failed = await lab.ichor(APPLY, 3).finally(() => lab.write(good));
 
-    expect(failed.text).toMatch(/back on its old network/);
+    expect(failed.text).toMatch(/reverted to its previous network/);
     await awaitReady(lab);
 
     // The cut outlasts the relays' connections, so Kubernetes' components start again.

@@ -9,7 +9,7 @@ import { ALONE, editVm, ENCRYPTED, partitionsOn, runningImage, WITH_VM } from '.
 /** The blank machine starts from this version's medium, which stays in its drive. */
 const OLD = { talos: '1.13.9', kubernetes: KUBERNETES_VERSIONS.older, isBlank: true } as const;
 const TALOS = 'v1.14.1';
-const FIRST_STAGE = /the boot medium has Talos v1\.13\.9/;
+const FIRST_STAGE = /the boot media has Talos v1\.13\.9/;
 const FIREWALL = {
   apiVersion: 'v1alpha1',
   kind: 'NetworkRuleConfig',

@@ -41,7 +41,7 @@ export const warnedEdits: Scenario = {
 
     expect
       .soft(await planOf(({ nodes }) => Object.assign(nodes['w-1'] ?? {}, { taints: { gpu: 'NoSchedule' } })))
-      .toMatch(/no node takes a new pod of [^[]*shop\/web/);
+      .toMatch(/no node can schedule a new pod of [^[]*shop\/web/);
     expect.soft(await planOf(kubelet({ extraArgs: { 'cloud-provider': 'external' } }))).toContain('cloud-controller-m');
     expect.soft(await planOf((file) => (file['certSANs'] = ['other.lab.test']))).toContain('loses k8s.lab.test');
 

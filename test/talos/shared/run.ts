@@ -98,7 +98,9 @@ export function followRun(operator: Operator, args: readonly string[], log: (lin
       child.kill(signal ?? 'SIGINT');
 
       // A run that winds down gets a second Ctrl-C, which counts only after a second.
-      listeners.add((line) => /no further change begins/.test(line) && setTimeout(() => child.kill('SIGINT'), 1_200));
+      listeners.add(
+        (line) => /Ichor starts no further change/.test(line) && setTimeout(() => child.kill('SIGINT'), 1_200),
+      );
       return ended;
     },
   };

@@ -65,7 +65,7 @@ async function killedRestore(lab: Lab): Promise<void> {
   const damaged = await page(lab, 'sums');
 
   const run = lab.start(RESTORE);
-  expect(await run.says(/back up the present files/)).toBe(true);
+  expect(await run.says(/back up the current files/)).toBe(true);
   await run.stop('SIGKILL');
 
   expect(await lab.witness.get(DEPLOYMENT)).toMatchObject({ spec: { replicas: 0 } });
@@ -94,7 +94,7 @@ async function wrongPassword(lab: Lab): Promise<void> {
     expect((await lab.ichor(words, code)).text).toContain(`the password in ${PASSWORD_FILE} does not open the backups`);
 
   lab.removeFiles(PASSWORD_FILE);
-  expect((await lab.ichor('apply --yes')).text).toContain("written again from the cluster's Secret");
+  expect((await lab.ichor('apply --yes')).text).toContain("wrote it again from the cluster's Secret");
   await lab.ichor('backup list');
   await expectServed(lab, sums);
 }

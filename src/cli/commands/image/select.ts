@@ -45,7 +45,7 @@ export async function selectImages(
   const isUnnamed = names.length === 0;
   if (isUnnamed ? nearbyClusterFile(cwd) !== undefined : names.some((name) => !PLAIN_NAMES.includes(name)))
     throw new IchorError('not-found', `there is no cluster file ${defaultFile(cwd)}`, {
-      hint: `${missingFileHint(cwd)} For plain Talos, name one of ${PLAIN_NAMES.join(', ')}.`,
+      hint: `${missingFileHint(cwd)} For plain Talos, specify one of ${PLAIN_NAMES.join(', ')}.`,
     });
 
   const cluster = await plainImageCluster();

@@ -74,7 +74,7 @@ test.each([
   ['do not have permission', CONFIRMED, AS_USER],
   ['Add --confirm erase:sdb', {}, {}],
   ['was not confirmed', { confirm: ['erase:sdc'] }, {}],
-  ['names no file', { ...CONFIRMED, image: '' }, {}],
+  ['is not a file', { ...CONFIRMED, image: '' }, {}],
 ])('"%s" comes before the download', async (why, flags, system) => {
   const { usb, device, effects } = computer();
 

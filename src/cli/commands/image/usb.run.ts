@@ -106,7 +106,7 @@ async function findImage({ cwd }: IchorContext, file: string): Promise<{ path: s
 
   // The name is empty if the download in the printed `sudo` line has failed.
   if (found.isDirectory())
-    throw new IchorError('invalid-input', `--image ${shellWord(file)} names no file`, {
+    throw new IchorError('invalid-input', `--image ${shellWord(file)} is not a file`, {
       hint: 'Nothing was written. Give it the path of an ISO, which `ichor image download` prints.',
     });
 

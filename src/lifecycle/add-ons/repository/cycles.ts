@@ -12,8 +12,8 @@ export function cycleFindings(survey: Survey): readonly Finding[] {
   const ofFolders = kustomizations.flatMap(({ file }): readonly Finding[] => {
     const folders = cycles.get(file)?.map((folder) => folder || '.');
     if (folders === undefined) return [];
-    const message = `Kustomize cannot build folders that include each other: ${folders.join(' → ')}`;
-    const hint = 'Remove one of these entries, and move what the folders share into another one.';
+    const message = `Kustomize cannot build directories that include each other: ${folders.join(' → ')}`;
+    const hint = 'Remove one of these entries, and move what the directories share into another one.';
     return [{ rule: 'git-cycle', severity, message, hint, where: placeIn(survey, file) }];
   });
   const ofSyncs = waitingCycles(syncs).map((cycle): Finding => ({

@@ -91,7 +91,7 @@ interface Problem {
 }
 
 const NOT_A_MANIFEST =
-  'If this is no manifest, take it out of `resources`, or out of a folder that has no kustomization.';
+  'If this is not a manifest, take it out of `resources`, or out of a directory that has no kustomization.';
 
 function lackOf(value: unknown): Problem | undefined {
   if (!isRecord(value)) return { why: 'this document is not an object', hint: NOT_A_MANIFEST };

@@ -169,7 +169,7 @@ async function lockedFindings(
     {
       rule: 'git-secret-locked',
       severity: mayHaveOtherKey ? 'notice' : survey.severity,
-      message: `the age key that the cluster file gives Flux in ${name} does not open ${['this file', ...others].join(', ')}`,
+      message: `the age key that the cluster file gives Flux in ${name} cannot decrypt ${['this file', ...others].join(', ')}`,
       hint: `Give Flux the key for which the Secrets are encrypted. Or add ${recipients[0] ?? 'a valid key'} to their rule in .sops.yaml, decrypt them, and encrypt them again.`,
       where: placeIn(survey, first, 'recipient'),
     },
@@ -177,7 +177,7 @@ async function lockedFindings(
 }
 
 function unopenedFinding(name: string, cluster: Cluster): Finding {
-  const message = `the Secrets in Git were not compared with Flux' key in ${name}, which this command cannot open`;
+  const message = `the Secrets in Git were not compared with Flux's key in ${name}, which this command cannot open`;
   const hint = '`ichor plan` compares them on a computer that has your keys, unless the reference is ephemeral.';
   return findingAt(cluster, { ...byRule('git-not-checked'), message, hint }, ['gitops']);
 }
@@ -209,7 +209,7 @@ function encryptedKindFindings(survey: Survey): readonly Finding[] {
     .map(({ file }) => ({
       ...byRule('git-kind-encrypted'),
       message: 'the `kind` of this object is encrypted, and Flux expects it to be readable',
-      hint: "Give the file a rule in .sops.yaml with Flux' key and `encrypted_regex: ^(data|stringData)$`. Then decrypt it, and encrypt it again.",
+      hint: "Give the file a rule in .sops.yaml with Flux's key and `encrypted_regex: ^(data|stringData)$`. Then decrypt it, and encrypt it again.",
       where: placeIn(survey, file),
     }));
 }

@@ -12,14 +12,14 @@ type IsAbsent = (path: string) => boolean;
 
 const MISSING = {
   rule: 'git-path-missing',
-  hint: 'Correct the path, or add what it names. Case matters, and what Git ignores does not count.',
+  hint: 'Correct the path, or add the missing file. Paths are case-sensitive, and files that Git ignores do not count.',
 } as const;
 
 export function pathFindings(survey: Survey): readonly Finding[] {
   const { cluster, files, root, hasPlainRoot, hasIncludes, kustomizations, syncs } = survey;
   const isAbsent = absenceIn(files);
   if (root !== undefined && isAbsent(root)) {
-    const message = `the repository has no folder ${root}, where the cluster's sync begins`;
+    const message = `the repository has no directory ${root}, where the cluster's sync begins`;
     return [findingAt(cluster, { ...MISSING, severity: hasPlainRoot ? 'warning' : 'notice', message }, ['gitops'])];
   }
 
@@ -58,7 +58,7 @@ function syncFindings(sync: GitDocument, survey: Survey, isAbsent: IsAbsent): re
   // A variable, or a change that Ichor could not apply, may give another path.
   if (folder === undefined || written.includes('{') || (unknown ?? unreadable) !== undefined) return [];
   if (isAbsent(folder)) {
-    const message = `the ${String(fields['kind'])} ${nameOf(sync).name} syncs the folder ${folder}, which the repository lacks`;
+    const message = `the ${String(fields['kind'])} ${nameOf(sync).name} syncs the directory ${folder}, which the repository lacks`;
     return [{ ...MISSING, severity: survey.severity, message, where: placeIn(survey, file, written) }];
   }
 

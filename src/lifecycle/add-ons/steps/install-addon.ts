@@ -215,11 +215,11 @@ function judgeObjects(step: InstallStep, { state }: SeenAddon): Judgement | unde
   const { args } = step;
   const { installed, isLeftToGit } = state;
   if (isLeftToGit === true && !isCniStep(step) && (args.isUnseen === true || installed?.digest === undefined))
-    return done(`${args.title} is left to Git`);
+    return done(`${args.title} is managed from Git`);
   if (!isApplied(args, state)) return due(dueText(args, state));
 
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
-  if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
+  if (installed?.stale !== undefined) return done(`${installed.title} is applied, but its pods have not restarted yet`);
 
   return undefined;
 }
@@ -241,7 +241,7 @@ function judgeReadiness(
 
 /** Ends the step of an add-on that has nothing to run, or not yet. */
 function judgeWithoutPods({ args }: InstallStep, { platform }: SeenAddon): Judgement | undefined {
-  if (args.isHeldBack === true) return done(`${args.title} is installed, and its machine config is still held back`);
+  if (args.isHeldBack === true) return done(`${args.title} is installed, but its machine config is still on hold`);
   if (args.onlySyncs === true && platform.leftToGit === undefined) return done(`${args.title} has no repository yet`);
 
   return args.runsNoPods === true ? done(`${args.title} is applied`) : undefined;
@@ -341,7 +341,7 @@ async function prepareInstall(
   if (unmet !== undefined) return { kind: 'retry', why: unmet };
 
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
-    report('somebody else has already installed it, so it is left unchanged');
+    report('someone else has already installed it, so Ichor leaves it unchanged');
     const inventory = { title: recipe.title, digest: args.digest, objects: [] };
     await writeInventory(session.objects, recipe.name, inventory, { signal });
 

@@ -18,5 +18,5 @@ function installed(...names: readonly string[]) {
 testJudge(removeAddon, { addon: 'longhorn', title: 'Longhorn' }, [
   ['the cluster was not read', seen(), 'pending', 'not read'],
   ['it is still there', installed('cni', 'longhorn'), 'pending', 'Longhorn to be removed'],
-  ['only others are left', installed('cni'), 'done', 'Longhorn is gone'],
+  ['only others are left', installed('cni'), 'done', 'Longhorn was removed'],
 ]);

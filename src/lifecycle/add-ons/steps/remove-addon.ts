@@ -1,4 +1,5 @@
 /** Removes an add-on that Ichor installed and the file no longer lists. The user must confirm it by name. */
+import { counted } from '../../../base/plural.ts';
 import { findFeature } from '../../../catalog/features/features.ts';
 import { asManifest } from '../../../addons/feature-recipe.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
@@ -35,7 +36,7 @@ function judge(step: RemoveStep, { platform }: Observation): Judgement {
   if (platform?.kind !== 'read') return pending(`the objects of ${step.args.title} (${platform?.why ?? 'not read'})`);
   return platform.value.addons.some(({ name }) => name === step.args.addon)
     ? due(`the objects of ${step.args.title} to be removed`)
-    : done(`${step.args.title} is gone`);
+    : done(`${step.args.title} was removed`);
 }
 
 async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcome> {
@@ -76,7 +77,7 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
     if (cluster.bootstrap?.unreadable && (isChainAddon(name) || ['cni', 'gitops'].includes(name))) return [];
     if (name === 'cni') return [keptCniFinding(addon)];
 
-    const loss = `${title}, which is no longer in the file, is removed from the cluster`;
+    const loss = `${title} is no longer in the file, and will be removed from the cluster`;
     if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
       return [leftoverAddonFinding(addon, undecidedFeatures(draft.input).includes(name))];
 
@@ -113,7 +114,7 @@ function keptCniFinding({ title }: AddonObservation): Finding {
   return {
     severity: 'notice',
     rule: 'leftover-addon',
-    message: `the cluster runs the CNI ${title}, which Ichor installed but the file no longer lists; it is kept, because pods would have no network without it`,
+    message: `the cluster runs the CNI ${title}, which Ichor installed but the file no longer lists. Ichor keeps it, because pods would have no network without it`,
     hint: 'Set this CNI in `network.cni` again, or let your GitOps repository take it over.',
   };
 }
@@ -127,7 +128,7 @@ function leftoverAddonFinding({ name, title, size, handedOver }: AddonObservatio
   return {
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',
-    message: `the cluster has ${title}, which Ichor installed but the file no longer lists (${size - handedOver.length} objects${others})${holdsNodes ? '; until you remove or keep it, no node is upgraded and no config changed, because the add-on may depend on the current images and configs' : ''}`,
+    message: `the cluster still has ${title} (${counted(size - handedOver.length, 'object')}${others}), which the file no longer lists${holdsNodes ? '. The add-on may depend on the current images and configs, so Ichor changes no node until you remove or keep it' : ''}`,
     ...consentHint`${confirmFlag([`remove:addon/${name}`], 'ichor apply')} removes it. To keep it, add it back to the file${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
   };
 }

@@ -35,7 +35,7 @@ export const tryAddon = defineStep<TryStep>({
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
   traits: ({ args }) => ({ isRoutine: true, cni: args.addon === 'cni' ? 'test' : undefined }),
-  outcome: ({ args }) => ({ does: [`test ${args.title}`] }),
+  outcome: ({ args }) => ({ does: [`test ${args.title}`], finished: `${args.title} passed its test` }),
   describe: (step) => `test ${step.args.title} with short-lived pods`,
   judge,
   action: { admit, run },
@@ -98,15 +98,15 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
 
   await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
-  report(`${proof.what}; the test pods were removed`, 'detail');
+  report(`${proof.what}. The test pods were removed`, 'detail');
   return { kind: 'accepted' };
 }
 
 const HINTS: Readonly<Record<string, string>> = {
   'etcd-backup':
-    'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
+    'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes. `ichor export feature etcd-backup` has one for Cilium.',
   'volume-backup':
-    'The pods must reach `backup.s3.endpoint`, the bucket must exist, and its keys need list, read, write and delete rights. The next run repeats the test.',
+    'Check that the bucket exists and that the pods can reach `backup.s3.endpoint`. The access key needs list, read, write and delete rights. The next run repeats the test.',
 };
 
 const EVENTS_HINT = '`kubectl get events -A` shows details. The next run repeats the test.';

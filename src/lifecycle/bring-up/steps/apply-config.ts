@@ -111,17 +111,18 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
 
   switch (node?.reached.kind) {
     case 'secure':
-      return done(`left maintenance: answers at ${node.reached.address} with this cluster's certificates`);
+      return done(`left maintenance mode: answers at ${node.reached.address} with this cluster's certificates`);
     case 'maintenance': {
       const hasRebooted = before !== undefined && isAnotherBoot(nodeIn(before, name), node);
       const isNewlyInstalled = before !== undefined && !isInstalled(nodeIn(before, name)) && isInstalled(node);
-      if (!hasRebooted || accepted === 0 || isNewlyInstalled) return due(`${name} to leave maintenance`);
-      if (accepted < MAX_SEND_ATTEMPTS) return due(`${name} to accept its config again: it fell back into maintenance`);
+      if (!hasRebooted || accepted === 0 || isNewlyInstalled) return due(`${name} to leave maintenance mode`);
+      if (accepted < MAX_SEND_ATTEMPTS)
+        return due(`${name} to accept its config again, after it returned to maintenance mode`);
 
       return {
         kind: 'failed',
         code: 'failed',
-        message: `${name} accepted its config ${accepted} times, and fell back into maintenance each time: it cannot be installed`,
+        message: `${name} accepted its config ${accepted} times but returned to maintenance mode each time, so Talos cannot be installed`,
         hint: 'Usually the installer image cannot be pulled, or the disk cannot be written. Check the console of the machine.',
       };
     }
@@ -133,7 +134,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
         ? pending(
             `${name} to come back with its config (${node?.reached.why ?? 'not observed yet'})`,
             node?.reached.hint ??
-              'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
+              'The config may have changed the address of the node. `ichor discover` lists the machines on the network.',
           )
         : pendingReturn(name, node, monotonicTime(observation), step.impact !== 'live');
   }
@@ -192,7 +193,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
 
       if (requests.length > 1)
         context.report(
-          `the boot medium has Talos ${machine?.talos}: the config follows once ${specOf(context, node.name).talos} is installed`,
+          `the boot media has Talos ${machine?.talos}, so Ichor sends the full config once ${specOf(context, node.name).talos} is installed`,
         );
 
       return { kind: 'accepted' };
@@ -344,7 +345,7 @@ async function assertDisks(
   const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
   if (losses.length > 0 && missing.length > 0)
     throw new IchorError('refused', `${name} would lose ${summarizeContents(losses).join(', ')}`, {
-      hint: `If you want that, run it again with ${confirmText(missing)}.`,
+      hint: `To allow that, run the command again with ${confirmText(missing)}.`,
     });
 
   const [first] = unread;
@@ -362,8 +363,8 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
     throw new IchorError('failed', `${name} refuses its config: ${reason.message}`, {
       cause: reason,
       hint: reason.message.includes('not registered')
-        ? `${NOTHING_CHANGED} The machine has booted a Talos that is too old for its config: boot it from a newer image (\`ichor image urls\`).`
-        : `${NOTHING_CHANGED} \`ichor render\` writes the config that was refused; \`ichor check\` may show the cause.`,
+        ? `${NOTHING_CHANGED} The machine has booted a Talos that is too old for its config. Boot it from a newer image (\`ichor image urls\`).`
+        : `${NOTHING_CHANGED} \`ichor render\` writes the config that was refused. \`ichor check\` may show the cause.`,
     });
   }
 }
@@ -373,7 +374,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   if (mayRun === true)
     return {
       goal: 'wait for NODES',
-      does: ['then update it, or set it up again if it comes back blank'],
+      does: ['then update it, or reinstall it if its disk is blank'],
     };
 
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
@@ -386,12 +387,12 @@ function outcome({ impact, args }: ApplyStep): Outcome {
     goalIfReplaced: 'replace NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
-      ...(args.medium === undefined ? [] : [`use the boot image’s Talos ${args.medium} only to install`]),
+      ...(args.medium === undefined ? [] : [`run the installer from Talos ${args.medium}`]),
       ...(args.endpoint === undefined ? [] : ['join through the old endpoint']),
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
       ...(without.length === 0
         ? []
-        : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
+        : [`turn off these new-cluster defaults to match the other nodes: ${without.join(', ')}`]),
     ],
     overwrites: hasNoKnownContent && `${path ?? 'the install disk'} (looks empty)`,
     finished: 'machine config sent',

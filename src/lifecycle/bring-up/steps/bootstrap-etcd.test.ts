@@ -22,10 +22,10 @@ const ARGS = { controlPlanes: ['cp-1', 'cp-2'], confirmed: [] };
 const EMPTY = secure('cp-1', BOOTING, NO_ETCD);
 
 testJudge(bootstrapEtcd, ARGS, [
-  ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'healthy voter'],
+  ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'is healthy'],
   ['a learner is not a voter', seen(secure('cp-1', LEARNER)), 'pending', 'etcd on cp-1'],
   ['a voter that is not healthy', seen(secure('cp-1', SICK_VOTER)), 'pending', 'to become healthy'],
-  ['etcd runs elsewhere', seen(EMPTY, secure('cp-2', VOTER)), 'done', 'on cp-2; cp-1 joins it'],
+  ['etcd runs elsewhere', seen(EMPTY, secure('cp-2', VOTER)), 'done', 'on cp-2, so cp-1 joins it'],
   ['an etcd that does not answer', seen(secure('cp-1', SILENT_ETCD)), 'pending', 'no leader'],
   ['etcd on cp-2 does not answer', seen(EMPTY, secure('cp-2', SILENT_ETCD)), 'pending', 'to start'],
   ['an etcd service that failed', seen(secure('cp-1', ETCD_FAILED)), 'pending', 'it failed: no image'],

@@ -92,7 +92,7 @@ async function hasReceivedBootstrap({ session, options }: OpenNode): Promise<boo
 }
 
 function startText({ node }: Step): string {
-  return `etcd on ${node} to start: its image is pulled first`;
+  return `etcd on ${node} to start, after it has pulled its image`;
 }
 
 function etcdServiceFailure(node: NodeObservation | undefined): string | undefined {
@@ -105,14 +105,14 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   if (etcd?.kind === 'member' && !etcd.self.learner) {
     return etcd.healthy
-      ? done(`etcd member ${etcd.self.id} on ${step.node} is a healthy voter`)
+      ? done(`etcd member ${etcd.self.id} on ${step.node} is healthy`)
       : pending(`etcd on ${step.node} to become healthy`);
   }
 
   const elsewhere = observation.nodes.find(
     (other) => other.node !== step.node && valueOf(other.facts.etcd)?.kind === 'member',
   );
-  if (elsewhere) return done(`etcd is already running on ${elsewhere.node}; ${step.node} joins it`);
+  if (elsewhere) return done(`etcd is already running on ${elsewhere.node}, so ${step.node} joins it`);
   if (etcd?.kind === 'silent')
     return pending(
       `etcd on ${step.node} to answer (${etcd.why})`,

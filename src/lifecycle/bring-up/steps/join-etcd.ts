@@ -22,7 +22,7 @@ export const joinEtcd = defineStep<JoinStep>({
   // Talos tries for 30 minutes to join etcd, and for 10 minutes to promote a learner.
   deadlineMs: 30 * 60_000,
   traits: () => ({ needsComponents: ['etcd'] }),
-  describe: (step) => `wait until etcd on ${step.node} is a voter`,
+  describe: (step) => `wait until etcd on ${step.node} is a voting member`,
   outcome: () => ({ finished: 'joined etcd' }),
   judge,
 });
@@ -42,7 +42,7 @@ function judge(step: JoinStep, observation: Observation): Judgement {
     case 'member':
       if (etcd.value.self.learner) return judgeLearner(step, etcd.value, observation);
       if (!etcd.value.healthy) return pending(`etcd on ${step.node} to become healthy`);
-      return done(`etcd member ${etcd.value.self.id} is a healthy voter among ${etcd.value.members.length}`);
+      return done(`etcd member ${etcd.value.self.id} is one of ${etcd.value.members.length} healthy voting members`);
   }
 }
 
@@ -96,7 +96,7 @@ function judgeLearner(step: NodeStep, etcd: EtcdOfKind<'member'>, observation: O
   return isAbandonedLearner(etcd, observation.at)
     ? {
         kind: 'replan',
-        why: 'its etcd stays a learner, since Talos stops trying to promote a learner once the node restarts; the node has to rejoin etcd',
+        why: 'its etcd stays a learner, because Talos stops trying to promote a learner once the node restarts. The node has to rejoin etcd',
       }
     : pending(`etcd on ${step.node} to become a voter: its member ${etcd.self.id} is new and still a learner`);
 }

@@ -22,7 +22,8 @@ export const nodeReady = defineStep<ReadyStep>({
     milestone: 'joins',
     needsComponents: ['kubelet', 'etcd', ...(args.cni === 'none' ? [] : STATIC_POD_COMPONENTS)],
   }),
-  outcome: ({ args }) => ({ awaits: args.cni === 'none' ? undefined : 'its Node to be Ready' }),
+  outcome: ({ args }) =>
+    args.cni === 'none' ? { finished: 'Node registered' } : { awaits: 'its Node to be Ready', finished: 'Node Ready' },
   describe: (step) =>
     step.args.cni === 'none' ? `wait until ${step.node} is registered` : `wait until ${step.node} is Ready`,
   judge,
@@ -52,7 +53,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
     return pending(
       talosWait(step.node, stage),
-      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change to the cluster file broke the kubelet, correct the file and run this again. If the Talos image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
+      `\`ichor logs ${shellWord(node.node)} kubelet\` shows why. If a change to the cluster file broke the kubelet, correct the file and run this again. If the Talos image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
     );
 
   if (kubernetes.value.ready) {

@@ -51,7 +51,7 @@ function judge(step: ReachStep, observation: Observation): Judgement {
 
 function emptyDriveHint({ node, args }: ReachStep): string | undefined {
   if (args.lacksIso !== true) return undefined;
-  return `Look at the VM's console in Proxmox. If its disk was wiped, as by \`talosctl reset\`, it has no ISO to boot: \`ichor rebuild --node ${shellWord(node)}\` installs it again.`;
+  return `Look at the VM's console in Proxmox. If its disk was wiped, as by \`talosctl reset\`, it has no ISO to boot. \`ichor rebuild --node ${shellWord(node)}\` installs it again.`;
 }
 
 /**

@@ -49,7 +49,11 @@ testAdmit(reboot, { role: 'worker' }, [
   ['the new cluster has no Node', withApi(before), 'the first Node'],
   ['its first Node is not Ready', withApi(before, { ...FIRST, ready: false }), 'the first Node'],
   ['the new cluster does not answer', before, 'the API is silent'],
-  ['it can register by itself', withApi(seen(secure('cp-1', RUNNING, UNREGISTERED, boot('1'))), FIRST), 'by itself'],
+  [
+    'it can register by itself',
+    withApi(seen(secure('cp-1', RUNNING, UNREGISTERED, boot('1'))), FIRST),
+    'automatically',
+  ],
   ['its boot id was not read', withApi(seen(secure('cp-1', RUNNING, HOLDS_ON)), FIRST), 'to report its boot id'],
   [
     'it reboots already',

@@ -24,6 +24,7 @@ export const reboot = defineStep<RebootStep>({
     goal: 'add NODES',
     goalIfReplaced: 'replace NODES',
     does: ['reboot into the new cluster (no drain, volumes stay)'],
+    finished: 'rebooted into the new cluster',
   }),
   describe: (step) => `reboot ${step.node} into the new cluster`,
   judge,
@@ -68,7 +69,7 @@ function admit(step: RebootStep, observation: Observation): Admission {
   // Wait for the new cluster's first Node. By then, every kubelet that can register without a reboot has done so.
   if (!kubernetes.value.nodes.some(({ ready, waitsForCni }) => ready || waitsForCni))
     return wait('the first Node of the new cluster');
-  if (previousClusterJoinTime(node) === undefined) return wait(`${step.node} to register by itself`);
+  if (previousClusterJoinTime(node) === undefined) return wait(`${step.node} to register automatically`);
 
   return GO;
 }

@@ -28,7 +28,7 @@ testJudge(waitConfigured, { installs: true, disk: '/dev/sda' }, [
   ['Talos tries again', seen(secure('cp-1', unmet('install', 'failed: no route'), DISK)), 'pending', 'no route'],
   ['it runs from memory', seen(secure('cp-1', RUNNING, FROM_MEMORY)), 'pending', 'runs from memory'],
   ['the install failed', seen(secure('cp-1', stage('installing'), FAILED)), 'failed', 'no disk matched'],
-  ['it fell back', seen(maintenance('cp-1')), 'failed', 'fell back into maintenance'],
+  ['it fell back', seen(maintenance('cp-1')), 'failed', 'returned to maintenance mode'],
   ['its disk was not read', seen(secure('cp-1', RUNNING)), 'pending', 'to report its system disk'],
   ['its stage was not read', seen(secure('cp-1', DISK)), 'pending', 'to report its stage'],
   ['another cluster answers', seen(foreign('cp-1')), 'pending', 'to come back'],

@@ -49,7 +49,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
     return {
       kind: 'failed',
       code: 'failed',
-      message: `${step.node} fell back into maintenance after it accepted its config`,
+      message: `${step.node} returned to maintenance mode after it accepted its config`,
       hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console shows the cause. Running the same command again sends the config again.',
     };
   }
@@ -97,9 +97,9 @@ function isInstalled(node: NodeObservation | undefined): boolean {
 
 function installFailureHint(failure: string): string {
   if (/no disks? match|failed to get disk|no such file|no disk found/.test(failure))
-    return 'Correct `install.disk`: `ichor discover --output json` lists the disks of a node in maintenance. Then run the same command again.';
+    return 'Correct `install.disk`. `ichor discover --output json` lists the disks of a node in maintenance mode. Then run the same command again.';
   if (/pull|resolve|not found|manifest|denied|unauthorized/i.test(failure))
-    return 'The node itself must reach the registry of its installer image, and the image must exist there: `ichor image urls` names it. Then run the same command again.';
+    return 'The node itself must reach the registry of its installer image, and the image must exist there. `ichor image urls` shows the image. Then run the same command again.';
   return 'Check the console of the machine for details. Running the same command again sends the config again.';
 }
 
@@ -111,7 +111,7 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
   if (disk.value === null)
     return pending(
       `${step.node} to be installed on a disk (it runs from memory)`,
-      'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance.',
+      'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance mode.',
     );
 
   const { diskMatch } = step.args;

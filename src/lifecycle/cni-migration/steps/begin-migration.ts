@@ -28,14 +28,14 @@ export const beginMigration = defineStep<BeginStep>({
   outcome: ({ args: { title, installer, outageMs, reboots } }) => ({
     goal: migrationGoal(title),
     does: installer === 'ichor' ? [`pull the images of ${title}`] : [],
-    irreversible: `Ichor cannot go back to flannel once ${title} is installed`,
+    irreversible: `Ichor cannot return to flannel once ${title} is installed`,
     unavailable: reboots.length > 0 && {
       what: 'all pods, Services and DNS',
       when: `for about ${roughDuration(outageMs)}`,
     },
   }),
   judge: (step, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done('the migration is recorded, so any later run continues it') : due(step.waitingFor),
+    accepted > 0 ? done('migration started') : due(step.waitingFor),
   action: { run },
 });
 

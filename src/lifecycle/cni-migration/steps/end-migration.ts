@@ -15,7 +15,7 @@ export const endMigration = defineStep<ClusterStep<{ isResumed: boolean }>>({
   describe: () => 'end the CNI migration',
   judge(step, { platform, flannel }) {
     if (platform?.kind !== 'read' || flannel?.kind === 'unread') return pending('the Kubernetes API');
-    return flannel?.value.begun === undefined ? done('its record is deleted') : due(step.waitingFor);
+    return flannel?.value.begun === undefined ? done('migration finished') : due(step.waitingFor);
   },
   action: {
     async run(_, context) {

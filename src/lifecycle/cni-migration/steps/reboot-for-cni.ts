@@ -46,7 +46,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
 
   const state = (observation.flannel && valueOf(observation.flannel))?.nodes[name];
   if (state === undefined) return pending(`the Kubernetes API, and ${name} to report its pod network`);
-  if (!needsReboot(state, args.installer)) return checkNodeHealthy(step, node) ?? done('it has no pod on flannel');
+  if (!needsReboot(state, args.installer)) return checkNodeHealthy(step, node) ?? done('all pods moved off flannel');
   if (!hasRebooted(node, before)) return due(`${name} to reboot`);
 
   return failed(

@@ -86,7 +86,7 @@ testJudge(changeConfig, { ...args, restarts: ['kubelet'] }, [
     'the change is too recent to be in effect',
     seen(secure('cp-1', config(), late(), READY)),
     'pending',
-    'to act on its new config',
+    'to apply its new config',
     { before: seen(secure('cp-1')), accepted: 1 },
   ],
 ]);

@@ -373,7 +373,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const restarts = step.args.restarts;
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || (step.args.writesNode ?? step.args.changesResolver) === true))
-    return pending(`${name} to act on its new config`);
+    return pending(`${name} to apply its new config`);
 
   const own = laggingSettingsOf(step, notInEffect.value, before);
   const overridden = own.find(({ overriddenPath }) => overriddenPath !== undefined);
@@ -413,7 +413,7 @@ function checkNodeKeysWritten(step: ChangeStep, { node, facts }: NodeObservation
   return {
     kind: 'pending',
     waitingFor: `the Node ${node} to get ${unwritten.map(({ what, key }) => `${what} ${key}`).join(', ')}`,
-    hint: 'Kubernetes rejects the whole Node update if it includes a key that a kubelet is not allowed to set. `ichor check` names such labels.',
+    hint: 'Kubernetes rejects the whole Node update if it includes a key that a kubelet is not allowed to set. `ichor check` lists such labels.',
     patienceMs: 60_000,
     isFault: true,
   };

@@ -73,7 +73,7 @@ function judge(step: MatchStep, observation: Observation): Judgement {
     return due(`${step.node} to drop the config for ${names.join(', ')}`);
   if (lacks.length > 0)
     return isStored
-      ? done(`${step.args.needs.join(', ')} stored: it takes effect at the next boot of ${step.node}`)
+      ? done(`${step.args.needs.join(', ')} stored for the next boot of ${step.node}`)
       : due(`the config of ${step.node} to include the settings that its image needs`);
 
   return judgeServices(step, node);
@@ -96,7 +96,7 @@ function judgeServices(step: MatchStep, node: NodeObservation): Judgement {
   const parts = [
     ...step.args.needs.map((name) => `has ${name}`),
     ...own.map(({ id }) => `${id} runs`),
-    ...step.args.leftovers.map((name) => `${name} is gone`),
+    ...step.args.leftovers.map((name) => `${name} was removed`),
   ];
 
   return done(parts.join(', '));

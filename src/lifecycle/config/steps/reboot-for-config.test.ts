@@ -67,5 +67,9 @@ testJudge(rebootForConfig, { ...args, cni: 'runs' }, [
 
 testAdmit(rebootForConfig, args, [
   ['it runs', seen(secure('cp-1', RUNNING, VOTER, boot('1'))), 'go'],
-  ['etcd is not whole', seen(secure('cp-1', RUNNING, LEARNER, boot('1'))), 'every control plane to be a healthy voter'],
+  [
+    'etcd is not whole',
+    seen(secure('cp-1', RUNNING, LEARNER, boot('1'))),
+    'every control plane to be a healthy etcd member',
+  ],
 ]);

@@ -215,7 +215,7 @@ function planNode(draft: Draft, { node, observed, differences, isRepair }: Pendi
     },
     because: 'its running config differs from the file, and only a reboot applies it',
     impact: 'reboot',
-    preconditions: ['every control plane is a healthy voter of etcd', 'the node accepts the config in a dry run'],
+    preconditions: ['every control plane is a healthy etcd member', 'the node accepts the config in a dry run'],
     facts: factDigests(draft, observed, ['config']),
     waitingFor: `${node.name} to come back with its new config`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
@@ -261,7 +261,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
  */
 function checkIsVoter(step: RebootStep, node: NodeObservation): Judgement | undefined {
   if (step.args.wasVoter !== true || isVoter(node)) return undefined;
-  return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
+  return pending(`${node.node} to be a healthy etcd member (${etcdText(node)})`);
 }
 
 /** Waits for etcd to learn the new peer address; until then the other members dial the old one. */

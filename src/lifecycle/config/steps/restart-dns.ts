@@ -32,7 +32,7 @@ export const restartDns = defineStep<RestartStep>({
   describe: ({ node }) => `restart the CoreDNS pods on ${node}, which keep their old name servers`,
   // Only the action knows which pods are the old ones, and it returns when their replacements are ready.
   judge: ({ node }, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done(`no DNS pod on ${node} has the old name servers`) : due(`the DNS pods on ${node} to restart`),
+    accepted > 0 ? done(`the DNS pods on ${node} use the new name servers`) : due(`the DNS pods on ${node} to restart`),
   action: { run },
   afterwards: endRestart('restart-dns'),
 });
@@ -48,7 +48,10 @@ async function run({ node }: RestartStep, context: StepContext): Promise<ActionO
   const { servers } = await readDnsServers(objects, undefined, signal);
   const first = await readDnsPlacement(objects, servers, [], signal);
   if (first === undefined)
-    return { kind: 'accepted', evidence: 'the cluster has no CoreDNS Deployment; restart another DNS server by hand' };
+    return {
+      kind: 'accepted',
+      evidence: 'the cluster has no CoreDNS Deployment, so restart your own DNS server by hand',
+    };
 
   const old = first.pods.filter((pod) => pod.node === name);
   const whyNotReplaced = async (pod: DnsPod): Promise<string | undefined> => {
@@ -83,7 +86,7 @@ async function awaitReplacement(
 
   const message = `the DNS pod ${pod.name} could not be replaced: ${why}`;
   const hint =
-    'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.';
+    'Until it is replaced, pods may fail to resolve external names. Run `ichor doctor` to find the cause, then `ichor apply` to try again.';
 
   // A blocked eviction has broken nothing.
   throw why === NOT_READY ? new BrokenError(message, { hint }) : new IchorError('failed', message, { hint });

@@ -20,7 +20,7 @@ export const restartService = defineStep<RestartStep>({
     needsComponents: ['kubelet'],
     repairs: args.mends === true,
   }),
-  outcome: () => ({ does: ['restart kubelet'] }),
+  outcome: () => ({ does: ['restart kubelet'], finished: 'kubelet restarted', impliesRestarts: true }),
   describe: ({ node, args }) => `restart the kubelet of ${node} for ${args.settings.join(', ')}`,
   judge,
   action: { run: onNode((_step, _context, { session, options }) => session.serviceRestart('kubelet', options)) },

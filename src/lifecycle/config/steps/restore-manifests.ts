@@ -25,10 +25,10 @@ export const restoreManifests = defineStep<RestoreStep>({
   traits: () => ({ isRoutine: true, affectsTraffic: true }),
   outcome: ({ args }) => ({
     change: 'add',
-    goal: "restore objects of Talos' manifests",
+    goal: 'restore objects from the Talos manifests',
     does: [`restore ${args.objects.join(', ')}`],
   }),
-  describe: ({ args }) => `restore ${args.objects.join(', ')} from Talos' manifests`,
+  describe: ({ args }) => `restore ${args.objects.join(', ')} from the Talos manifests`,
   judge,
   action: { run },
 });
@@ -46,7 +46,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
   // A move away from flannel deletes such objects on purpose.
   if (flannel?.kind === 'read') return [];
   if (missingObjects?.kind === 'unread') {
-    const message = `Ichor cannot tell whether the cluster has all objects of Talos' manifests: ${missingObjects.why}`;
+    const message = `Ichor cannot tell whether the cluster has all objects of the Talos manifests: ${missingObjects.why}`;
     return [{ ...byRule('effect-unread'), message }];
   }
 
@@ -72,7 +72,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
           {
             ...byRule('manifest-deleted'),
             subject: object,
-            message: `${object} of Talos' manifests is missing, and is not restored: ${why}`,
+            message: `${object} from the Talos manifests is missing, and Ichor does not restore it: ${why}`,
             hint: 'If the object was deleted on purpose, disable its component in the cluster file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
           },
         ],
@@ -97,7 +97,8 @@ function whyLeftDeleted(manifest: string, { platform, nodes }: Observation): str
 
 /** Checks only that the objects exist. The run's final health check waits for their pods. */
 function judge({ args }: RestoreStep, { manifests }: Observation): Judgement {
-  if (manifests?.kind !== 'read') return pending(`the objects of Talos' manifests (${manifests?.why ?? 'not read'})`);
+  if (manifests?.kind !== 'read')
+    return pending(`the objects of the Talos manifests (${manifests?.why ?? 'not read'})`);
   const left = manifests.value.filter(({ object, state }) => state === 'absent' && args.objects.includes(object));
   return left.length > 0
     ? due(`${left.map(({ object }) => object).join(', ')} to be created`)

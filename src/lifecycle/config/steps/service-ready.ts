@@ -98,6 +98,6 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
 
   return faulty(
     `${service} on ${name} (${lagging.why})`,
-    `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` says why it fails.`,
+    `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` shows why it fails.`,
   );
 }

@@ -65,7 +65,12 @@ export const syncManifests = defineStep<SyncStep>({
   readsManifests: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, syncsManifests: true, isOfStage: true }),
-  outcome: (step) => ({ change: 'upgrade', does: [updateText(step)], goalIfAlone: "update Talos' manifests" }),
+  outcome: (step) => ({
+    change: 'upgrade',
+    does: [updateText(step)],
+    goalIfAlone: 'update the Talos manifests',
+    finished: 'Talos manifests updated',
+  }),
   describe: (step) => `${updateText(step)} to ${step.args.version || 'match the config'}`,
   judge,
   action: { run },
@@ -73,12 +78,14 @@ export const syncManifests = defineStep<SyncStep>({
 
 function updateText({ args }: SyncStep): string {
   const named = [args.hasNoProxy ? [] : 'kube-proxy', args.hasNoDns ? [] : 'CoreDNS'].flat();
-  return named.length === 0 ? "update Talos' manifests" : `update ${named.join(', ')} and Talos' other manifests`;
+  return named.length === 0 ? 'update the Talos manifests' : `update ${named.join(', ')} and the other Talos manifests`;
 }
 
 function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')
-    return pending(`the objects of Talos' manifests to be read${manifests === undefined ? '' : ` (${manifests.why})`}`);
+    return pending(
+      `the objects of the Talos manifests to be read${manifests === undefined ? '' : ` (${manifests.why})`}`,
+    );
 
   const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (behind.length > 0) return due(`${namesOf(behind)} to be updated`);
@@ -96,7 +103,7 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   if (unreadyWorkload !== undefined)
     return pending(
       `${unreadyWorkload.object} (${unreadyWorkload.unready})`,
-      'The updated pods are not becoming ready: `kubectl -n kube-system get pods` shows them.',
+      'The updated pods are not becoming ready. `kubectl -n kube-system get pods` shows them.',
     );
 
   const versions = own.flatMap(({ object, image = '' }) => {

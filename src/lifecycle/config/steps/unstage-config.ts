@@ -81,7 +81,7 @@ export function foreignStagingFindings({ input, steps, barred }: Draft, node: st
   const finding = foreignFinding(node, unwanted);
   if (stops.length === 0) return [finding];
 
-  return [{ ...finding, message: `${finding.message}; changing its config now would discard that one`, stops }];
+  return [{ ...finding, message: `${finding.message}. Changing its config now would discard that one`, stops }];
 }
 
 function isForeign(unwanted: readonly ConfigDifference[]): boolean {
@@ -132,7 +132,7 @@ function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Fi
   return {
     ...byRule('stored-config'),
     message: `${node} has a config stored for its next boot that the file does not ask for: ${unwanted.map(changeText).join(', ')}`,
-    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` applies it; \`ichor apply --prune\` discards it.`,
+    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` applies it, and \`ichor apply --prune\` discards it.`,
     node,
   };
 }

@@ -90,7 +90,7 @@ export class GivenConsents {
     const fitting = known.filter((token) => bare.some((typed) => mentions(token, typed)));
     const advice =
       fitting.length > 0
-        ? `Write each consent that you mean in full: ${confirmText(fitting)}.`
+        ? `Specify each consent in full: ${confirmText(fitting)}.`
         : 'Write it as ACTION:SUBJECT. `ichor explain consents` lists the forms.';
 
     return new IchorError('refused', `\`--confirm ${bare.join(',')}\` does not say which action it allows`, {

@@ -29,7 +29,7 @@ export function requireTestedTalos(draft: Draft, operation: 'restore' | 'rebuild
     action: 'skip',
     subject: 'untested-talos',
     need: 'required',
-    loss: `this ${operation} erases etcd, and Ichor has not been tested with Talos ${minorOf(untested)}, so it may fail to start etcd again`,
+    loss: `this ${operation} erases etcd. Ichor has not been tested with Talos ${minorOf(untested)}, so it may fail to start etcd again`,
     hint: 'Update Ichor first. If you continue, have an etcd backup and talosctl ready to recover the cluster by hand.',
   });
 }

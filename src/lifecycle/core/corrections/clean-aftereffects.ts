@@ -34,7 +34,7 @@ export function planAnnotationCleaning(draft: Draft): void {
     cleanAnnotation.add(draft, {
       node: name,
       args: {},
-      because: 'Ichor 0.7.0 wrote values of the machine config there, and everybody who may read Nodes can read them',
+      because: 'Ichor 0.7.0 wrote values of the machine config there, where anyone who can read Nodes can see them',
       impact: 'live',
       waitingFor: `the annotation of ${name} to hold only digests`,
       estimateMs: ESTIMATES_MS.apply,

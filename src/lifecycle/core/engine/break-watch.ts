@@ -233,8 +233,8 @@ export class BreakWatch {
     if (isRefused && downMs >= REFUSED_MS)
       return {
         component,
-        message: `${component} does not get its new config: ${down.why}`,
-        hint: hintFor(this.#node, { hint: '`ichor logs NODE controller-runtime` says why.' }),
+        message: `${component} did not receive its new config: ${down.why}`,
+        hint: hintFor(this.#node, { hint: '`ichor logs NODE controller-runtime` shows why.' }),
       };
 
     if (traitsOf(this.#step).upgrades === undefined && component !== BOOT) {
@@ -273,10 +273,10 @@ export class BreakWatch {
 
     return {
       component,
-      message: `${component} does not ${component === BOOT ? 'end' : 'come up'}: ${why}`,
+      message: `${component} does not ${component === BOOT ? 'finish' : 'come up'}: ${why}`,
       hint:
         missingSince === undefined
-          ? '`ichor doctor` looks for the cause.'
+          ? 'Run `ichor doctor` to find the cause.'
           : hintFor(this.#node, { hint: '`ichor logs NODE kubelet` shows why the kubelet does not run it.' }),
     };
   }

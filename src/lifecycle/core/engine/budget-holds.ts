@@ -41,7 +41,7 @@ export class BudgetHolds {
         this.#nodes.add(node);
         taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));
         await suspendBudget(objects, place, holder, { signal });
-        taken.push(`budget ${place.namespace}/${place.name}`);
+        taken.push(`the PodDisruptionBudget ${place.namespace}/${place.name}`);
       }
 
       return taken;

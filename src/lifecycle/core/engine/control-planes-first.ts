@@ -52,7 +52,7 @@ export async function letControlPlanesBegin(
   signal: AbortSignal,
 ): Promise<void> {
   while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
-    report.waitForTurn('its turn: the control planes go first');
+    report.waitForTurn('the control planes to finish first');
     await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
   }
 }

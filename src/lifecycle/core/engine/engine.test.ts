@@ -197,7 +197,7 @@ describe('runSteps', () => {
       kind: 'failed',
       error: {
         code: 'deadline',
-        message: expect.stringMatching(/^do a: after 6\d s still waiting for the moon$/),
+        message: expect.stringMatching(/^do a: timed out after 6\d s waiting for the moon$/),
         hint: 'Look up.',
       },
     });
@@ -293,7 +293,7 @@ describe('runSteps', () => {
 
     expect(outcome).toMatchObject({
       kind: 'failed',
-      error: { code: 'refused', message: expect.stringContaining('was not read') },
+      error: { code: 'refused', message: expect.stringContaining('could not read the state of etcd') },
     });
   });
 });

@@ -233,10 +233,7 @@ export class NodeClearing {
 
     if (scope.kind === 'partial') await this.#movePods(objects, registered, scope.leaving, signal);
     else if (!this.hasCordoned)
-      report(
-        `no other node can take the pods of ${node}: they stop with it, and start again when it is back`,
-        'detail',
-      );
+      report(`no other node can take the pods of ${node}, so they will be down until it is back`, 'detail');
 
     // If this read fails, the ended pods only stay listed.
     this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
@@ -286,7 +283,7 @@ export class NodeClearing {
       only: chosen && new Set(chosen.map(({ uid }) => uid)),
     });
 
-    const state = chosen === undefined ? 'drained' : 'drained of what can move';
+    const state = chosen === undefined ? 'drained' : 'partly drained';
     if (!this.#hasEvicted || count > 0) report(`${node} is cordoned and ${state} (${counted(count, 'pod')})`);
     this.#hasEvicted = true;
   }
@@ -304,7 +301,7 @@ export class NodeClearing {
       await this.#cordon(objects, registered.name, signal);
     } catch (reason) {
       signal.throwIfAborted();
-      this.#deps.report(`going on without moving any pod, since the cordon failed: ${messageOf(reason)}`, 'notice');
+      this.#deps.report(`continuing without a drain, because the cordon failed: ${messageOf(reason)}`, 'notice');
       return;
     }
 
@@ -322,7 +319,7 @@ export class NodeClearing {
       await this.#awaitVolumes(name, pods, signal);
     } catch (reason) {
       signal.throwIfAborted();
-      report(`going on, although network volumes may still be in use: ${messageOf(reason)}`, 'notice');
+      report(`continuing, although network volumes may still be in use: ${messageOf(reason)}`, 'notice');
     }
   }
 
@@ -377,7 +374,7 @@ export class NodeClearing {
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
-      return `Node ${name} to be uncordoned, and budgets to be restored (${messageOf(reason)})`;
+      return `Node ${name} to be uncordoned, and its PodDisruptionBudgets to be restored (${messageOf(reason)})`;
     }
   }
 
@@ -401,7 +398,7 @@ export class NodeClearing {
         await observer.observe({ nodes: [], facts: [], kubernetes: true }, signal);
       }
     } catch {
-      report(`${this.#cordonedNode} may still be cordoned: the next \`ichor apply\` uncordons it`);
+      report(`${this.#cordonedNode} may still be cordoned. The next \`ichor apply\` will uncordon it`);
     }
   }
 

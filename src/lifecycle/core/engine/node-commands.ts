@@ -74,7 +74,9 @@ export class NodeCommands {
     }
 
     for (const gate of this.#startedGates)
-      report(`the \`after\` command of the gate ${gate} is due: the next \`ichor apply\` runs it when ${node} is up`);
+      report(
+        `the \`after\` command of the gate ${gate} has not run yet. The next \`ichor apply\` will run it once ${node} is up`,
+      );
   }
 
   #hasCommands(): boolean {

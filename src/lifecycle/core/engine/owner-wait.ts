@@ -29,7 +29,7 @@ export class OwnerWait {
     }
 
     this.#awaited = owner.controller;
-    const hint = `If that run is stuck, go on with ${confirmText([`skip:gate/${owner.controller}`])}.`;
+    const hint = `If that run is stuck, continue with ${confirmText([`skip:gate/${owner.controller}`])}.`;
     return { kind: 'pending', waitingFor: activityText(owner), hint, patienceMs: PATIENCE_MS };
   }
 }

@@ -95,7 +95,7 @@ export class RunLease {
           return { kind: 'unwritable', why: `the Kubernetes API does not accept it (${attempt.why})` };
         // That holder may have taken the API server down, so silence does not free its Lease.
         throw new BusyError(`${cluster} is locked by ${other.holder}, and the API server has stopped answering`, {
-          hint: 'That run may be restarting it. Wait for that run, and then run this again.',
+          hint: 'That run may be restarting it. Wait for that run to finish, then try again.',
         });
       }
     }

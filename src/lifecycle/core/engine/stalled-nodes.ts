@@ -169,7 +169,7 @@ class StalledNodes {
       const [first] = reasons;
       this.#deps.onRefusal(
         new IchorError('unreachable', `stopped waiting: ${reasons.map(({ why }) => why).join('; ')}`, {
-          hint: `${first?.hint ?? ''} Then run the same command again: it continues from here.`.trim(),
+          hint: `${first?.hint ?? ''} Then run the same command again to continue.`.trim(),
         }),
       );
     } catch (reason) {

@@ -19,8 +19,8 @@ export function deadlineError(
 
   return createError(
     wait.isFault === true ? 'failed' : 'deadline',
-    `${kind.describe(step)}: after ${Math.round(spentMs / 1000)} s still waiting for ${wait.what}${note}${why}`,
-    wait.hint ?? cause?.hint ?? engine.deadlineHint ?? 'Nothing is lost: run the same command again to keep waiting.',
+    `${kind.describe(step)}: timed out after ${Math.round(spentMs / 1000)} s waiting for ${wait.what}${note}${why}`,
+    wait.hint ?? cause?.hint ?? engine.deadlineHint ?? 'Nothing is lost. Run the same command again to keep waiting.',
   );
 }
 
@@ -63,10 +63,10 @@ export function failedAgentError(
   const options = { hint: wait.hint };
 
   if (isOfValues && wait.runsNowhere === true)
-    return new BrokenError(`the agent of the CNI has left every node: ${wait.what}`, options);
+    return new BrokenError(`the CNI agent no longer runs on any node: ${wait.what}`, options);
   if (!keepsCrashing) return undefined;
 
-  const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
+  const message = [`the CNI agent keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
 
   return isOfValues ? new BrokenError(message, options) : new IchorError('failed', message, options);
 }

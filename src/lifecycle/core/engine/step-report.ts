@@ -136,7 +136,7 @@ export class StepReport {
   advise(hint: string | undefined): void {
     if (hint === undefined || hint === this.#advice) return;
     this.#advice = hint;
-    this.progress(`this takes longer than expected. ${hint}`, 'notice');
+    this.progress(`this is taking longer than expected. ${hint}`, 'notice');
   }
 
   readonly progress: Report = (message, kind) => {

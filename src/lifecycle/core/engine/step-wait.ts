@@ -18,7 +18,7 @@ export interface Wait {
 
 /** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
 export const RECOVERY_WAIT = {
-  hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
+  hint: 'The node itself is back. Ichor takes no other node down until the cluster has recovered. `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,
 };
 

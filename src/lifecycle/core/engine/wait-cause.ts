@@ -151,7 +151,7 @@ export class WaitCauses {
     const crash = this.#crashes?.lasting(this.#problems, traitsOf(this.#step).needsComponents ?? [], now);
     return (
       crash && {
-        message: `${this.#step.node} has rebooted, and the same crash is back: ${crash.message}`,
+        message: `${this.#step.node} crashed in the same way after its reboot: ${crash.message}`,
         hint: `\`ichor doctor\` also reads the kernel's log, and lists the other ways to renew ${crash.service}.`,
       }
     );
@@ -277,5 +277,5 @@ function followsFromOutage({ kind, service = '', refused }: NodeProblem): boolea
 
 /** Returns the error for a step that can never succeed. */
 export function deadEndError({ message, hint }: WaitCause): IchorError {
-  return new IchorError('failed', message, { hint: `Waiting does not help. ${hint}` });
+  return new IchorError('failed', message, { hint: `Waiting will not help. ${hint}` });
 }

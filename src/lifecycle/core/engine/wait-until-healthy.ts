@@ -114,7 +114,7 @@ async function healthInput(deps: VerifyDeps, absent: readonly string[], signal: 
       if (known !== undefined) return { kind: 'open', spec, address: known.reached.address, session: known.session };
       const connection = await observer.reach.reach(spec.name, 'quick', signal);
       if (connection.kind === 'closed') return { kind: 'closed', spec, why: connection.reached.why };
-      if (connection.reached.kind !== 'secure') return { kind: 'closed', spec, why: 'it is in maintenance' };
+      if (connection.reached.kind !== 'secure') return { kind: 'closed', spec, why: 'it is in maintenance mode' };
       return { kind: 'open', spec, address: connection.reached.address, session: withReadCache(connection.session) };
     }),
   );

@@ -102,7 +102,7 @@ function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): 
 
 /** Returns the hint shown while a run waits for an unavailable node. */
 export function awayHint(name: string): string {
-  return `Bring ${name} back. If it is gone for good, remove it from the cluster: \`ichor remove ${shellWord(name)}\`.`;
+  return `Bring ${name} back. If it is gone for good, remove it from the cluster with \`ichor remove ${shellWord(name)}\`.`;
 }
 
 export function isAbsentWorker(name: string, observation: Observation): boolean {

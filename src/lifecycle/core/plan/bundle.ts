@@ -26,7 +26,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
   const hints = [
     'If the secrets were rotated, pull the current bundle.',
     bundle.copy !== undefined && `The last rotation on this computer kept a copy: ${bundle.copy}.`,
-    'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
+    'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` recovers it. That needs a working talosconfig.',
     isLockedOut && 'To start over on machines that were never in this cluster, see `ichor explain foreign-node`.',
   ];
 
@@ -52,7 +52,7 @@ export function sharedBundle(
   if (bundleOwner.cluster === name)
     return {
       ...byRule('bundle-shared'),
-      message: `${secrets} has the secrets of a running cluster whose control planes are not in this file: ${planes}`,
+      message: `${secrets} holds the secrets of a running cluster whose control planes are not in this file: ${planes}`,
       hint: [
         nodes.some(({ reached }) => reached.kind === 'secure')
           ? 'Machines of this file run with these secrets, so keep the bundle. A new cluster needs its own.'

@@ -33,7 +33,7 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
 
     return {
       ...byRule('downgrade'),
-      message: `the file is behind the cluster: ${downgrade.product} ${downgrade.to} is a downgrade from ${downgrade.from} for ${nodes.join(', ')}`,
+      message: `the cluster file specifies an older version than the cluster runs: ${downgrade.product} ${downgrade.to} is a downgrade from ${downgrade.from} for ${nodes.join(', ')}`,
       ...(missing.length > 0 && {
         ...consentHint`${outdatedFileHint(downgrade)} The downgrade needs ${confirmFlag(missing)}.`,
       }),

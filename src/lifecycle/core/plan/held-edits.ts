@@ -21,7 +21,7 @@ export interface HeldEdit {
 export type EditInput = Pick<PlanInput, 'rendered' | 'observation' | 'digest'>;
 
 export const WHY_HELD =
-  'it has broken a node and was taken back, so it waits until the file changes it or a person applies it';
+  'this edit broke a node and was reverted. It stays on hold until you change it or apply it by hand';
 
 /** If a `component` has broken, only the settings that restart it are held. */
 export function heldEditOf(step: Step, input: PlanInput, component?: string): HeldEdit {

@@ -143,7 +143,7 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   return unorderedControlPlanes(steps, disruptive).map(([left, right]) => ({
     invariant: 'control-planes-together',
     step: right.id,
-    message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time: only one control plane may be down at a time`,
+    message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time, but only one control plane may be down at a time`,
   }));
 }
 
@@ -164,7 +164,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
         isEmpty && !planes.includes(step.node ?? '') && { invariant: 'bootstrap-elsewhere', message: elsewhere },
         evidence !== undefined && {
           invariant: 'bootstrap-over-etcd',
-          message: `${evidence}: a bootstrap would create a second cluster`,
+          message: `${evidence}, so a bootstrap would create a second cluster`,
         },
       ].flatMap((violation) => (violation === false ? [] : { ...violation, step: step.id }));
     });
@@ -247,8 +247,8 @@ export function firstRefusal(
 
 function confirmHint(consents: readonly Consent[], others: readonly ConsentToken[] = []): string {
   const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
-  const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
-  return `${lead}, run it again with ${confirmText([...consentTokens(consents), ...others])}.`;
+  const lead = hints.length === 0 ? 'To allow that' : `${hints.join(' ')} To continue anyway`;
+  return `${lead}, run the command again with ${confirmText([...consentTokens(consents), ...others])}.`;
 }
 
 export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `ichor destroy`.';
@@ -275,7 +275,7 @@ export function quorumLossWithout(
   if (isPlane && nodeIn(observation, node)?.facts.etcd.kind !== 'read')
     return {
       invariant: 'quorum-unknown',
-      message: `Ichor cannot tell whether etcd works without ${node}: its etcd was not read`,
+      message: `Ichor cannot tell whether etcd works without ${node}, because it could not read the state of etcd there`,
       hint: 'Wait until etcd on that node answers.',
     };
 
@@ -291,10 +291,10 @@ export function quorumLossWithout(
 
   return {
     invariant: 'quorum',
-    message: `etcd has ${total} voters and needs ${needed}; without ${[...down].join(', ')} only ${left} would be left`,
+    message: `etcd needs ${needed} of its ${total} members for quorum. Without ${[...down].join(', ')}, only ${left} would be left`,
     hint:
       known === 2
-        ? 'A two-member etcd loses quorum if either member is down, so Talos refuses: add a third control plane. If the cluster file already lists one, `ichor apply` lets it join.'
+        ? 'A two-member etcd loses quorum if either member is down, so Talos refuses. Add a third control plane. If the cluster file already lists one, `ichor apply` lets it join.'
         : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
           ? 'Some members are not in the file. Bring them back and add them to the file, or remove them with `ichor remove NODE`.'
           : 'Bring the other control planes back first.',
@@ -324,7 +324,7 @@ function workerLimitViolations(
   const full = (why: string): Violation => ({
     invariant: 'max-unavailable',
     step: step.id,
-    message: `${why}; the limit for workers is ${limit}`,
+    message: `${why}, and the limit for workers is ${limit}`,
   });
   const stillJoining = joining.filter((other) => {
     const node = registeredNode(other, observation);
@@ -388,7 +388,7 @@ function planeLimitViolations(
     {
       invariant: 'max-unavailable',
       step: step.id,
-      message: `${why}; only one control plane may be down at a time`,
+      message: `${why}, and only one control plane may be down at a time`,
       absent: inDisruption.length === 0 ? absent.map((node) => node.name) : undefined,
       hint: first?.hint,
     },

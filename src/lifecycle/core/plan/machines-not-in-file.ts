@@ -52,7 +52,7 @@ function otherClusterOf({ member }: UnlistedMachine, file: Cluster, observation:
 function unlistedEtcdFindings({ nodes, others = [] }: Observation): readonly Finding[] {
   return (nodes.some(hasEtcd) ? [] : others).flatMap(({ etcd, placeOf }): readonly Finding[] => {
     if (etcd?.kind !== 'silent' || placeOf !== undefined) return [];
-    const message = `a machine that is not in the file may hold this cluster's etcd, so no new etcd is bootstrapped: ${etcd.why}`;
+    const message = `a machine that is not in the file may hold this cluster's etcd, so Ichor does not bootstrap a new one: ${etcd.why}`;
     const hint =
       'Add the machine to the cluster file. If you do not need it any more, reset it or switch it off. Then run this again.';
     return [{ ...byRule('etcd-elsewhere'), message, hint }];

@@ -48,7 +48,7 @@ function endpointFindings(
   if (controlPlanes(cluster).length < 2 || controlPlaneAtEndpoint(cluster, knownIpsIn(observation))?.name !== node)
     return [];
 
-  const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
+  const message = `${node} is the endpoint ${host}, so without it no kubeconfig can reach the cluster`;
   const hint = 'Set `endpoint` to a VIP or another control plane, and run `ichor apply`.';
   if (isForGood && answers)
     throw new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint} Then remove it.` });

@@ -23,9 +23,11 @@ export function revertFindings(cluster: Cluster, steps: readonly Step[]): readon
 
   const partial = [
     versions.some(bringsEtcdMinor) &&
-      'the upgrade brings a new minor of etcd, so it cannot be reverted once the last control plane has it',
-    trials.length > 0 && `the network change on ${nodesOf(trials)} cannot be reverted once it has passed its trial`,
-    synced.length > 0 && `the change of Talos' manifests on ${nodesOf(synced)} cannot be reverted once they are synced`,
+      'the upgrade installs a new minor version of etcd, so you cannot roll it back once the last control plane is upgraded',
+    trials.length > 0 &&
+      `the network change on ${nodesOf(trials)} cannot be reverted once Ichor has tested and kept it`,
+    synced.length > 0 &&
+      `the change to the Talos manifests on ${nodesOf(synced)} cannot be reverted once they are synced`,
   ];
 
   // A node that is only being installed has no former config to speak of.
@@ -37,13 +39,13 @@ export function revertFindings(cluster: Cluster, steps: readonly Step[]): readon
   const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
     const nodes = nodesOf(alike.map(({ step }) => step));
     const [{ step: first }] = alike;
-    if (first.node === undefined) return `"${kindOf(first).describe(first)}" cannot be reverted, since ${why}`;
-    if (alike.length === changes.length) return `the change on ${nodes} cannot be reverted, since ${why}`;
+    if (first.node === undefined) return `"${kindOf(first).describe(first)}" cannot be reverted, because ${why}`;
+    if (alike.length === changes.length) return `the change on ${nodes} cannot be reverted, because ${why}`;
 
     const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));
     const [title] = titles;
     const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
-    return `on ${nodes}, "${title}"${more} cannot be reverted, since ${why}`;
+    return `on ${nodes}, the step "${title}"${more} cannot be reverted, because ${why}`;
   });
 
   return [...partial, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));

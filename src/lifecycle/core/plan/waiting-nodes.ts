@@ -31,7 +31,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     .flatMap(({ node = '' }) => (names.has(node) ? [] : node));
   if (whole.path === undefined || behind.length === 0 || plan.steps.length > 0) return plan;
 
-  const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}: run it without --node`;
+  const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}. Run the command without --node`;
   const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
     const seen = names.has(name) ? nodeIn(observation, name) : undefined;
     const from = seen && valueOf(seen.facts.talos);
@@ -95,7 +95,7 @@ function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined):
   const isPassed = kindsOf(plan, (node) => node !== canary).some((kind) => due.includes(kind));
   if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
 
-  const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
+  const message = `the canary ${canary} does not have this change yet, and --node changes the selected nodes first`;
   return { ...plan, findings: [...plan.findings, { ...byRule('canary-passed'), message }] };
 }
 
@@ -111,6 +111,6 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
   const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;
 
-  const message = `with --node the selected nodes go before ${[...passed].join(', ')}, ignoring the order of the waves`;
+  const message = `--node changes the selected nodes before ${[...passed].join(', ')}, which ignores the order of the waves`;
   return { ...plan, findings: [...plan.findings, { ...byRule('wave-passed'), message }] };
 }

@@ -33,18 +33,18 @@ import { isClean, readChecks, summariseResults, testedNodes, testPods, unlessBro
 import { ANY_REGISTRY } from './expected-tests.ts';
 import { sampleOf, withKnownPaths } from './probe-sample.ts';
 
-const DOCTOR_HINT = '`ichor doctor --probe` repeats the test and looks for the cause.';
+const DOCTOR_HINT = 'Run `ichor doctor --probe` to repeat the test and find the cause.';
 const FAILURE_HINTS = {
   before: '',
   after: 'The changes stay in place.',
-  repair: 'The repair stays in place, and the changes that wait for it were not made.',
+  repair: 'The repair stays in place. The changes that depend on it were not made.',
   first: 'The changes so far stay in place, and no further node was changed.',
   cni: 'The changes so far stay in place, and no further add-on was changed.',
   resume: 'No further node was changed.',
-  manifests: "The changes so far stay in place, and Talos' manifests were not changed.",
+  manifests: 'The changes so far stay in place, and the Talos manifests were not changed.',
   upgrade: 'The changes so far stay in place, and Kubernetes was not upgraded.',
   canary:
-    'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to go on anyway.',
+    'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to continue anyway.',
 };
 const PAUSE_MS = 5_000;
 const TRAFFIC_PAUSE_MS = 15_000;
@@ -97,7 +97,7 @@ export async function probeAfter(
   if ((isOpen || mayImprove) && args.mayDefer === true)
     return {
       kind: 'accepted',
-      evidence: `${evidence}; the test is repeated when all changes are done`,
+      evidence: `${evidence}. Ichor repeats the test after all changes`,
       isUnproven: true,
     };
 
@@ -112,7 +112,7 @@ export async function probeAfter(
   }
 
   if (isOpen) {
-    const message = `it is not known whether the cluster works as before the change: ${evidence}`;
+    const message = `Ichor cannot tell whether the cluster still works after the change: ${evidence}`;
     throw new IchorError(losses.length > 0 ? 'failed' : 'unreachable', message, {
       hint: failureHint(args, DOCTOR_HINT),
     });
@@ -298,7 +298,7 @@ async function pauseForRetry(
   context: StepContext,
 ): Promise<ActionOutcome> {
   const graceMs = Math.min(TRAFFIC_GRACE_MS, ...losses.map((loss) => loss.graceMs));
-  if (tries.count === 1) context.report(`${evidence}. The test is repeated for up to ${roughDuration(graceMs)}`);
+  if (tries.count === 1) context.report(`${evidence}. Ichor repeats the test for up to ${roughDuration(graceMs)}`);
 
   // The last try is timed to end with the grace period, and not a whole try after it.
   const usualMs = losses.some(isOfTraffic) ? TRAFFIC_PAUSE_MS : PAUSE_MS;
@@ -360,9 +360,10 @@ async function notePassed(args: ProbeArguments, results: readonly ProbeResult[],
 }
 
 function adviceOn([fault]: readonly ProbeFault[]): string {
-  if (fault === undefined) return '`ichor doctor --probe` tries again; `podImages.test` sets the image of its pods.';
+  if (fault === undefined)
+    return 'Run `ichor doctor --probe` to try again. `podImages.test` sets the image of the test pods.';
   const history = fault.history === 'old' ? 'The test also failed' : 'No test was possible';
-  return `${history} before this run. \`ichor doctor --probe\` looks for the cause.`;
+  return `${history} before this run. Run \`ichor doctor --probe\` to find the cause.`;
 }
 
 function failureHint({ when, followsRevert, holders }: ProbeArguments, advice: string): string {
@@ -370,7 +371,7 @@ function failureHint({ when, followsRevert, holders }: ProbeArguments, advice: s
 
   const held =
     holders &&
-    `An earlier run left its edit on ${nodeNames(holders)}, and no other node gets it until the test passes. Undo or correct the edit in the file, and run \`ichor apply\`.`;
+    `An earlier run left its edit on ${nodeNames(holders)}. No other node gets the edit until the pod test passes. Undo or correct the edit in the file, and run \`ichor apply\`.`;
 
   return [FAILURE_HINTS[when], held, advice].filter(Boolean).join(' ');
 }

@@ -42,7 +42,7 @@ export async function probeBefore(
   if (reused !== undefined)
     return {
       kind: 'accepted',
-      evidence: 'an earlier run tested this before it began its change; this run compares with that result',
+      evidence: 'using the result of the test that an earlier run made before its change',
     };
 
   const faults = probeFaults([], results);
@@ -101,7 +101,7 @@ async function holdBack(
 ): Promise<ActionOutcome> {
   memory.tries = withTry(memory.tries, [], startedAt);
   if (monotonic(clock) - memory.tries.since >= GRACE_MS)
-    throw new IchorError('unreachable', `the change was not begun, since ${what} could not be read before it`, {
+    throw new IchorError('unreachable', `Ichor did not start the change, because it could not read ${what} first`, {
       hint: 'Without that, Ichor could not tell what the change breaks. `ichor status` shows the state of the cluster.',
     });
 

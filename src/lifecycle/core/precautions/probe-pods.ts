@@ -17,9 +17,9 @@ const MOMENTS = {
   canary: "after the canary's change",
   first: "after the first node's change",
   cni: 'after the change of the CNI',
-  resume: "before an earlier run's change goes on",
-  manifests: "before the change of Talos' manifests",
-  upgrade: 'before the upgrade of Kubernetes',
+  resume: "before resuming an earlier run's change",
+  manifests: 'before the change to the Talos manifests',
+  upgrade: 'before the Kubernetes upgrade',
   after: 'after the change',
 };
 
@@ -38,10 +38,13 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   describe: ({ args }) => `test ${SUBJECT} ${MOMENTS[args.when]}`,
   outcome({ args: { when } }) {
     if (when === 'before') return { ...NO_OUTCOME, finished: 'tested the pod network before the change' };
-    if (when === 'manifests') return { ...NO_OUTCOME, finished: 'tested pods before the change of manifests' };
-    if (when === 'first' || when === 'resume') return { ...NO_OUTCOME, finished: 'tested pods before the next node' };
-    if (when === 'cni') return { ...NO_OUTCOME, finished: 'tested pods before the next add-on' };
-    if (when === 'upgrade') return { ...NO_OUTCOME, finished: 'tested pods before the upgrade' };
+    if (when === 'manifests')
+      return { ...NO_OUTCOME, finished: 'tested the pod network before changing the manifests' };
+    if (when === 'first' || when === 'resume')
+      return { ...NO_OUTCOME, finished: 'tested the pod network before changing the next node' };
+    if (when === 'cni') return { ...NO_OUTCOME, finished: 'tested the pod network before changing the next add-on' };
+    if (when === 'upgrade') return { ...NO_OUTCOME, finished: 'tested the pod network before the upgrade' };
+
     return { does: [when === 'canary' ? 'test the canary' : 'test Services and DNS'] };
   },
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),

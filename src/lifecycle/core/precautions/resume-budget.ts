@@ -19,8 +19,8 @@ export const resumeBudget = defineStep<BudgetStep>({
   judge(step, { kubernetes, suspendedBudgets = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === budgetName(step))
-      ? due(`the budget ${budgetName(step)} to be restored`)
-      : done('the budget is restored');
+      ? due(`the PodDisruptionBudget ${budgetName(step)} to be restored`)
+      : done('the PodDisruptionBudget is restored');
   },
   action: { run },
 });
@@ -37,7 +37,7 @@ export function planBudgets(draft: Draft): void {
       // `by` is untrusted text from the cluster.
       because: `${visibleText(by)} suspended it and did not restore it`,
       impact: 'live',
-      waitingFor: `the budget ${namespace}/${name} to be restored`,
+      waitingFor: `the PodDisruptionBudget ${namespace}/${name} to be restored`,
       estimateMs: 1_000,
     });
 }

@@ -88,7 +88,7 @@ export async function saveBestDatabase(saving: DatabaseSaveOptions, warn: (text:
     throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
 
   const unread = problems.length === 0 ? '' : ` Other control planes may have newer data (${problems.join('; ')}).`;
-  warn(`etcd has no leader, so this is the database of ${saved.node} alone.${unread}`);
+  warn(`etcd has no leader, so this backup holds the database of ${saved.node} alone.${unread}`);
   return saved.path;
 }
 

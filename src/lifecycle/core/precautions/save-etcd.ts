@@ -61,10 +61,10 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
             : 'Fix the cause, and run this again.',
         )
       : saveBeforeErasure(saving, args, context));
-    if (path === undefined) return 'no backup could be taken; continuing with your consent';
+    if (path === undefined) return 'continuing without a backup, as you confirmed';
 
     context.noteSaved?.({ what: 'etcd backup', path });
-    return `the etcd backup is verified and saved as ${path}`;
+    return `etcd backup saved as ${path}`;
   },
 });
 
@@ -99,7 +99,7 @@ async function saveBeforeErasure(
     if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`, 'notice');
 
     throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {
-      hint: `Nothing was wiped. Fix the cause and run this again. To go on without a backup, add ${confirmText([`skip:backup/${node}`])}.`,
+      hint: `Nothing was wiped. Fix the cause and run this again. To continue without a backup, add ${confirmText([`skip:backup/${node}`])}.`,
     });
   };
 
@@ -118,7 +118,7 @@ async function saveBeforeErasure(
     if (!(reason instanceof MissingKeyError)) throw reason;
     if (!saving.nodes.some(isWaived))
       throw new IchorError('failed', reason.message, {
-        hint: `Nothing was wiped: the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
+        hint: `Nothing was wiped, because the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
       });
 
     report(`warning: ${reason.message}`, 'notice');

@@ -52,7 +52,7 @@ async function uncordonAll(names: readonly string[], context: StepContext): Prom
     try {
       await uncordonNode(serverOf(context), name, {});
     } catch {
-      context.report(`${name} may still be cordoned: the next \`ichor apply\` uncordons it`, 'notice');
+      context.report(`${name} may still be cordoned. The next \`ichor apply\` will uncordon it`, 'notice');
     }
   }
 

@@ -23,10 +23,13 @@ export const startStopped = defineStep<StartStep>({
   traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: ({ args }) =>
     args.workloads.length === 0 ? 'clean up after the restore of PVCs' : `start ${args.workloads.join(', ')} again`,
+  outcome: ({ args }) => ({
+    finished: args.workloads.length === 0 ? 'cleaned up after the restore' : `restarted ${args.workloads.join(', ')}`,
+  }),
   judge(step, { kubernetes }, _before, accepted = 0) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
 
-    return accepted > 0 ? done('nothing is stopped or paused any more') : due(step.waitingFor);
+    return accepted > 0 ? done('the workloads are started and GitOps is resumed') : due(step.waitingFor);
   },
   action: {
     async run({ args }, context) {
@@ -40,7 +43,7 @@ export const startStopped = defineStep<StartStep>({
       if (lingering.length > 0) return { kind: 'retry', why: `${lingering.join(', ')} to stop` };
 
       const ending = await recreateClaims(server, { signal });
-      if (ending.length > 0) return { kind: 'retry', why: `the old PVC ${ending.join(', ')} to go` };
+      if (ending.length > 0) return { kind: 'retry', why: `the old PVC ${ending.join(', ')} to be deleted` };
 
       const { nodes = [], claims = [] } = args;
       const touched = [...nodes, ...(await readClaimPlaces(claims, context)).map(({ node }) => node)];
@@ -48,7 +51,7 @@ export const startStopped = defineStep<StartStep>({
 
       await removePlacementPods(server, claims, { signal });
       await startWorkloads(server, { signal });
-      return { kind: 'accepted', evidence: 'nothing is stopped or paused any more' };
+      return { kind: 'accepted', evidence: 'the workloads are started and GitOps is resumed' };
     },
   },
 });
@@ -60,8 +63,8 @@ async function tidyUp(node: string, context: StepContext): Promise<void> {
   const why = await runVolumeTask({ node, task: 'tidy' }, context);
   if (why === undefined) return;
 
-  throw new IchorError('failed', `the interrupted restore on ${node} could not be cleared away: ${why}`, {
-    hint: 'The workloads stay stopped until that has worked. Fix the cause, and run `ichor apply`.',
+  throw new IchorError('failed', `the interrupted restore on ${node} could not be cleaned up: ${why}`, {
+    hint: 'The workloads stay stopped until the cleanup succeeds. Fix the cause, and run `ichor apply`.',
   });
 }
 

@@ -10,6 +10,6 @@ testJudge(uncordon, {}, [
     'only another Node has one',
     withApi(seen(), kubernetesNode({ ...CORDONED, name: 'w-1' }), kubernetesNode()),
     'done',
-    'schedulable again',
+    'uncordoned',
   ],
 ]);

@@ -19,7 +19,7 @@ export const uncordon = defineStep<NodeStep>({
   judge(step, observation) {
     if (observation.kubernetes.kind === 'unread') return pending(`the Kubernetes API (${observation.kubernetes.why})`);
     return registeredNode(step.node, observation)?.cordonedBy === undefined
-      ? done('it is schedulable again')
+      ? done('uncordoned')
       : due(`Node ${step.node} to be uncordoned`);
   },
   action: { run },

@@ -57,7 +57,7 @@ function untestedFindings(risky: readonly Step[], { observation }: PlanInput): r
   return [
     {
       ...byRule('change-untested'),
-      message: `no pod can be tested before the change, since ${why}. Only a component that fails shows that it broke something`,
+      message: `Ichor cannot run the pod test before the change, because ${why}. It will notice a broken change only if a component fails`,
     },
   ];
 }

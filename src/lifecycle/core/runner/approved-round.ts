@@ -261,7 +261,7 @@ function announceRound(session: Session, reading: Reading, round: ComparedRound,
   if (verdict === 'needs-approval' && approval !== undefined && request.approve !== undefined)
     request.onNote?.(
       undoing.length > 0
-        ? `Somebody has changed the cluster meanwhile. The run would undo that, and ${stepsText(undoing)}.`
+        ? `Someone else has changed the cluster during this run. Continuing would undo that change, and ${stepsText(undoing)}.`
         : 'The next plan has changes that the last one did not show.',
     );
 
@@ -289,7 +289,7 @@ function refuseStaleSavedPlan({ parts, request: { expected } }: Session, plan: P
   const whyStale = expected && whyPlanIsStale(redactPlan(expected), redactPlan(plan));
   if (whyStale !== undefined)
     throw new IchorError('world-moved', `the plan is out of date: ${whyStale}`, {
-      hint: 'Give the same `--confirm`, `--node` and `--prune` flags that you gave to `ichor plan`. If they are the same, make and review a new plan.',
+      hint: 'Pass the same `--confirm`, `--node` and `--prune` flags that you passed to `ichor plan`. If they are the same, make and review a new plan.',
     });
 }
 
@@ -324,7 +324,7 @@ function reviewedSteps(session: Session, { plan: { steps }, input }: Reading, fr
   if (disruptions.length === 0) throw outOfDate(session, 'it did not show all changes', fresh);
 
   const names = [...new Set(disruptions.map((step) => step.node))].join(', ');
-  const message = `${names} would be taken down, which is not in the reviewed plan; that part was not run`;
+  const message = `${names} would be taken down, which the reviewed plan does not include. Ichor skipped that part`;
   throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
 }
 
@@ -370,7 +370,7 @@ function warnIfNoLease(session: Session, { input: { observation } }: Reading): v
 }
 
 function noLeaseText(why: string): string {
-  return `This run starts without a Lease, since ${why}: it locks out only other runs on this computer.`;
+  return `This run starts without a Lease, because ${why}. It cannot lock out runs on other computers.`;
 }
 
 async function takeLease(
@@ -381,7 +381,7 @@ async function takeLease(
   if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
     if (operation.withoutLease === 'refused')
       throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
-        hint: `${NOTHING_CHANGED} \`ichor doctor\` looks for the cause.`,
+        hint: `${NOTHING_CHANGED} Run \`ichor doctor\` to find the cause.`,
       });
     request.onNote?.(noLeaseText(lease.why));
   }

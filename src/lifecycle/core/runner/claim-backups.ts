@@ -98,8 +98,8 @@ export function unreadVolumes(fact: Fact<unknown>, { observation }: PlanInput): 
   return [
     {
       ...byRule('volumes-unread'),
-      message: `the PVCs cannot be read, so Ichor does not know which data this run loses (${fact.why})`,
-      hint: 'The run can neither back up nor restore them. Unless this is an emergency, run it again when Kubernetes lists its volumes.',
+      message: `the PVCs cannot be read, so Ichor does not know which data this run would erase (${fact.why})`,
+      hint: 'The run can neither back up nor restore them. Unless this is an emergency, try again when Kubernetes can list its volumes.',
     },
   ];
 }
@@ -118,8 +118,8 @@ async function passwordRefusals(
 
   const file = access.volumeBackups?.passwordFile;
   const refusal = {
-    message: `the cluster may have the last copy of the volume backups' password, since ${file} is missing or wrong`,
-    hint: 'Move a wrong file away. Then run `ichor apply`, which writes it from the cluster.',
+    message: `the cluster may have the last copy of the volume backup password, because ${file} is missing or wrong`,
+    hint: 'If the file is wrong, move it away. Then run `ichor apply`, which restores the file from the cluster.',
   };
 
   return [{ ...wouldBeRefused(refusal), stops }];
@@ -230,7 +230,7 @@ function findingOf(loss: DatedLoss, backups: Fact<readonly VolumeBackup[]>, inpu
 
   const hints = [
     backups.kind === 'unread' && `The backups cannot be listed: ${backups.why}.`,
-    whyUnsaved !== undefined && covered.length > 0 && `No new backup is taken, since ${whyUnsaved}.`,
+    whyUnsaved !== undefined && covered.length > 0 && `Ichor takes no new backup, because ${whyUnsaved}.`,
     whyUnsaved === undefined && covered.length > 0 && 'The run takes a new one after their pods have stopped.',
   ].filter((hint) => hint !== false);
   const isSafe = backups.kind === 'read' && isWhollySaved(loss, input);
@@ -274,7 +274,7 @@ function findingsWithoutApi(
     return {
       ...byRule('volumes-not-backed-up'),
       message: `${node}: the last backups of its PVCs: ${ages.join('; ') || 'none were found'}`,
-      hint: 'No new backup is taken, since the Kubernetes API is unreachable.',
+      hint: 'Ichor takes no new backup, because the Kubernetes API is unreachable.',
       node,
     };
   });

@@ -41,7 +41,7 @@ import { compareVersions } from '../../../catalog/version.ts';
 const WITHOUT_API: Finding = {
   severity: 'warning',
   rule: 'drain-unknown',
-  message: 'the Kubernetes API does not answer: no pod is evicted',
+  message: 'the Kubernetes API does not answer, so no pod will be evicted',
 };
 
 interface Planned {
@@ -239,8 +239,8 @@ function restoredBudgetFindings(
     .map((name) => ({
       severity: 'warning',
       rule: 'drain-budget',
-      message: `the budget ${name} is restored first, and may block a drain again`,
-      hint: `\`--confirm suspend:budget/${name}\` suspends the budget during each disruption.`,
+      message: `the PodDisruptionBudget ${name} is restored first, and may block a drain again`,
+      hint: `\`--confirm suspend:budget/${name}\` suspends the PodDisruptionBudget during each disruption.`,
     }));
 }
 
@@ -249,8 +249,8 @@ function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad
     .filter((name) => !budgets.some((budget) => podName(budget) === name))
     .map((name) => ({
       ...byRule('budget-unknown'),
-      message: `--confirm names the budget ${name}, which the cluster does not have`,
-      hint: 'Check the namespace and the name: `kubectl get pdb -A` lists the budgets.',
+      message: `--confirm specifies the PodDisruptionBudget ${name}, which the cluster does not have`,
+      hint: 'Check the namespace and the name. `kubectl get pdb -A` lists the PodDisruptionBudgets.',
     }));
 }
 

@@ -65,7 +65,7 @@ function deletedNodeClaimFindings(
     ...warn(
       'these volumes are on the machine that is removed',
       describeClaims(claimsOn(node, load), load),
-      `Pods that use these volumes will wait for the removed machine. Restore the data, or delete the claims.${copy}`,
+      `Pods that use these volumes will wait for the removed machine. Restore the data, or delete the PVCs.${copy}`,
     ),
     ...warn(
       LAST_REPLICA,
@@ -93,9 +93,9 @@ export function wipedClaimFindings(
   return [
     ...placeFindings(lossByWipe(step, observation), load, observation),
     ...warn(
-      'the data of these claims is on one of its disks, and may be wiped',
+      'the data of these PVCs is on one of its disks, and may be wiped',
       describeClaims(unknown, load),
-      'Copy the data first if you need it. The claims stay bound.',
+      'Copy the data first if you need it. The PVCs stay bound.',
     ),
     ...replicaPlaceFindings(step, load, observation),
     ...warn(
@@ -123,9 +123,9 @@ export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observat
   });
 
   return volumeWarningFactory(name, name)(
-    'the install erases the data of these claims, unless it lies on another disk',
+    'the install erases the data of these PVCs, unless it is on another disk',
     describeClaims(lost, load),
-    'The claims stay bound, and no etcd backup holds their data. To keep it, boot the installed Talos, or copy the disk first.',
+    'The PVCs stay bound, and no etcd backup holds their data. To keep it, boot the installed Talos, or copy the disk first.',
   );
 }
 
@@ -211,8 +211,8 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
       what,
       describeClaims(claims, load),
       isOfKubelet
-        ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the claims are in use.'
-        : `${loss.endsCluster === true ? '' : 'The claims stay bound. '}${keepHint(loss, claims, load, observation)}`,
+        ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the PVCs are in use.'
+        : `${loss.endsCluster === true ? '' : 'The PVCs stay bound. '}${keepHint(loss, claims, load, observation)}`,
     );
 
   // A PVC that the run saves first needs no warning beside its row in the plan.
@@ -230,11 +230,11 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
   return [
     ...(isOfKubelet ? [] : hostPathFindings(loss, load, observation)),
     ...warn(
-      `the data of these claims ${fate}`,
+      `the data of these PVCs ${fate}`,
       claims.filter((claim) => load.localClaims.has(claim)),
     ),
     ...warn(
-      `these claims are bound to no node, and the data that they have on this one ${fate}`,
+      `these PVCs are not bound to a node, and their data on this node ${fate}`,
       claims.filter((claim) => !load.localClaims.has(claim) && !shown.includes(claim)),
     ),
   ];
@@ -286,7 +286,7 @@ function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observat
   const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
 
   return volumeWarningFactory(name, name)(
-    `the data in these folders ${fate}`,
+    `the data in these directories ${fate}`,
     named.toSorted(),
     copyHint(name, [...users.keys()], observation),
   );
@@ -326,7 +326,7 @@ export function wipedFolderFindings(
 
   const wiped = folders.filter(wipedPathMatcher(step, nodeIn(observation, node)?.facts));
   return volumeWarningFactory(node, node)(
-    'these folders are wiped, and may hold the data of pods',
+    'these directories are wiped, and may hold the data of pods',
     wiped,
     copyHint(node, wiped, observation),
   );
@@ -346,7 +346,7 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
   });
   const first =
     nodeIn(observation, node)?.reached.kind === 'secure' ? 'copy it first' : 'start the node and copy it first';
-  const lead = `An etcd backup does not hold this data. To keep it, ${first} (docs/guide/first-volume.md puts it back):`;
+  const lead = `An etcd backup does not hold this data. To keep it, ${first} (docs/guide/first-volume.md shows how to put it back):`;
 
   return [lead, ...commands].join('\n    ');
 }

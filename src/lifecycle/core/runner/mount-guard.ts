@@ -160,7 +160,7 @@ export async function guardMounts(step: Step<MountArguments>, access: Access): P
       'refused',
       `${unplanned.join(', ')} on ${step.node} would hide files that the plan did not show`,
       {
-        hint: 'No data was lost. `ichor plan` names them.',
+        hint: 'No data was lost. `ichor plan` lists those files.',
       },
     );
 
@@ -168,12 +168,12 @@ export async function guardMounts(step: Step<MountArguments>, access: Access): P
     return { kind: 'retry', why: `the Kubernetes API, to see whether a pod uses the volumes of ${step.node}` };
 
   const ending = uses.flatMap(({ users = [] }) => users.map(({ name }) => name));
-  return ending.length === 0 ? undefined : { kind: 'retry', why: `${ending.join(', ')} to end` };
+  return ending.length === 0 ? undefined : { kind: 'retry', why: `${ending.join(', ')} to terminate` };
 }
 
 function inUseError(message: string): IchorError {
   return new IchorError('refused', message, {
-    hint: 'Stop the pods that use it, for example with `kubectl scale`, then run this again.',
+    hint: 'Stop the pods that use it, for example with `kubectl scale`, then run this again. If GitOps manages them, suspend it first.',
   });
 }
 

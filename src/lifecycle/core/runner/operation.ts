@@ -216,6 +216,8 @@ export interface Ending {
   readonly hint?: string;
   /** The suggested next command. It defaults to the one from the steps' outcomes. */
   readonly next?: string;
+  /** The line of the hint that protects data. A screen prints it under "Next:". */
+  readonly safeguard?: string;
   /** The applications whose Services ask for their URL to be shown. */
   readonly applications?: readonly Application[];
   readonly error?: IchorError;

@@ -157,7 +157,7 @@ function withBudgetsOpen(plan: Plan): Plan {
     return {
       ...open,
       holdsRun: true as const,
-      hint: `${finding.hint} Otherwise the run is refused before its first step.`,
+      hint: `${finding.hint} Otherwise Ichor refuses the run.`,
     };
   });
   return { ...plan, findings };

@@ -65,8 +65,8 @@ function choose(
 
     const why = [
       revertMethod.kind === 'none' && revertMethod.why,
-      step.node !== undefined && closedNodes.has(step.node) && 'a later step on that node stays',
-      revertMethod.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
+      step.node !== undefined && closedNodes.has(step.node) && 'a later step on that node cannot be reverted',
+      revertMethod.kind === 'version' && !takesVersions && 'a failed pod test does not roll back an upgrade',
     ].find((reason) => reason !== false);
     const isSynced = areManifestsSynced && traitsOf(step).precedesManifests === true;
 
@@ -74,7 +74,7 @@ function choose(
     if (why !== undefined || (isSynced && revertMethod.kind !== 'config')) closedNodes.add(step.node);
 
     if (why === undefined && !isSynced) reverted.push(change);
-    else kept.push({ step, why: why ?? "Talos' manifests have been synced with it" });
+    else kept.push({ step, why: why ?? 'the Talos manifests have already been synced with it' });
   }
 
   return { reverted, kept };

@@ -98,16 +98,16 @@ export async function revertRound(
   if (!revertsOnFailure(run.parts.cluster)) {
     await recordSuspects(run, suspects);
     return withHints(failure, [
-      suspects !== '' && `Undo the change of ${suspects} in the file, and run \`ichor apply\`.`,
+      suspects !== '' && `Undo or correct ${suspects} in the file, and run \`ichor apply\`.`,
       failure.hint,
     ]);
   }
 
   const doubt = isOfNodes || isOfAgents ? undefined : await whyPodTestMayMislead(run, log);
   if (doubt !== undefined)
-    return withHints(failure, [failure.hint, `Nothing was taken back, since the test may fail only because ${doubt}.`]);
+    return withHints(failure, [failure.hint, `Nothing was reverted. The test may have failed only because ${doubt}.`]);
   if (choice.reverted.length === 0)
-    return withHints(failure, [failure.hint, 'Nothing was taken back.', ...keptTexts(choice)]);
+    return withHints(failure, [failure.hint, 'Nothing was reverted.', ...keptTexts(choice)]);
 
   const followsRun = run.parts.tools.probes?.inherited !== undefined;
   run.progress.heldEdits = choice.reverted.map(({ step, broke }) => heldEditOf(step, run.input, broke?.component));
@@ -154,8 +154,8 @@ export function lostRevertHint(
   if (log === undefined || left.length === 0) return undefined;
 
   return failing.length > 0 || hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
-    ? `The failed change may still be on ${changedNodesText(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
-    : `Run the same command again to continue. It cannot take back what this run has changed on ${changedNodesText(left)}.`;
+    ? `The failed change may still be on ${changedNodesText(left)}, and a later run will not revert it. Correct the edit in the file, and run \`ichor apply\`.`
+    : `Run the same command again to continue. The next run cannot revert the changes that this run made on ${changedNodesText(left)}.`;
 }
 
 /** Returns a fault that fails the pod test whatever the configs are. */
@@ -258,7 +258,7 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   const others = log.changes.filter(
     (change) => !back.includes(change) && !keeping.includes(change) && (traitsOf(change.step).sends ?? []).length > 0,
   );
-  const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
+  const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ' by rolling back the Talos image' : '';
 
   // A suspected step that stays may be the cause, and so may what an earlier run has sent.
   const isAllBack = isComplete && choice.kept.length === 0;
@@ -274,8 +274,8 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
     ...back
       .flatMap(({ step }) => traitsOf(step).changesValues ?? [])
       .map(({ title }) => `${title} has its previous values again`),
-    backOnNodes.length > 0 && `The change was taken back on ${changedNodesText(backOnNodes)}${how}`,
-    error && `${isComplete ? `The cluster is not sound again${doubt}` : 'The way back has failed'}: ${error.message}`,
+    backOnNodes.length > 0 && `The change was reverted on ${changedNodesText(backOnNodes)}${how}`,
+    error && `${isComplete ? `The cluster is still unhealthy${doubt}` : 'The revert failed'}: ${error.message}`,
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
@@ -284,11 +284,11 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
       : `Undo or correct ${suspects === '' ? 'the edit' : suspects} in the file before the next \`ichor apply\`.`,
     isNowhere && keeping.length + others.length === 0 && 'No node has the change.',
     installed.length > 0 &&
-      `${nodeNames(installed)} got the edited config at the install, and the next \`ichor apply\` corrects that.`,
-    others.length > 0 && `The other settings that this run has sent stay on ${changedNodesText(others)}.`,
-    followsRun && 'What an earlier run has changed stays.',
+      `Ichor installed ${nodeNames(installed)} with the edited config. The next \`ichor apply\` will correct that.`,
+    others.length > 0 && `The other settings from this run stay on ${changedNodesText(others)}.`,
+    followsRun && 'The changes of an earlier run stay in place.',
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
-    !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,
+    !isComplete && `Ichor does not retry the revert, so the change may still be on ${changedNodesText(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(backOnNodes),
     error?.hint ?? (!isCrashGone && failure.hint),
@@ -310,7 +310,7 @@ function sharesEdit({ step }: Change, reverted: readonly Change[]): boolean {
 function keptTexts({ kept }: RevertChoice): readonly string[] {
   return kept
     .flatMap(({ step, why }) => [
-      `The step "${kindOf(step).describe(step)}" is not taken back, since ${why}.`,
+      `The step "${kindOf(step).describe(step)}" was not reverted, because ${why}.`,
       traitsOf(step).undoHint ?? [],
     ])
     .flat();
@@ -324,7 +324,7 @@ function credentialTexts(back: readonly Change[]): readonly string[] {
   );
   if (labels.length === 0) return [];
 
-  return [`The former config may have an old credential, which is in use again: ${[...new Set(labels)].join(', ')}.`];
+  return [`The revert may have put an old credential back in use: ${[...new Set(labels)].join(', ')}.`];
 }
 
 function changedNodesText(changes: readonly Change[]): string {

@@ -49,7 +49,7 @@ export async function runOperation(
     command: request.command ?? operation.command,
     commit: request.commit,
   });
-  const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
+  const hint = operation.stoppedHint ?? 'Nothing is lost. Run the same command again to continue.';
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
   const probes = openProbeMemory(deps, operation.converges === true);
@@ -77,7 +77,7 @@ export async function runOperation(
   windDown.close();
 
   const ending = withChangesNamed(ended, progress.outcomes, called);
-  const { error: _, next: __, reason: ___, ...summary } = ending;
+  const { error: _, next: __, reason: ___, safeguard: ____, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
   deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
 
@@ -109,7 +109,7 @@ async function runRounds(session: Session, called: Set<Step>, windDown: WindDown
   }
 
   throw new IchorError('failed', `after ${rounds + idleRounds} rounds the plan still has steps left`, {
-    hint: 'A node seems to be failing repeatedly; `ichor status` shows its state.',
+    hint: 'A node seems to be failing repeatedly. `ichor status` shows its state.',
   });
 }
 

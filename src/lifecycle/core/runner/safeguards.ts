@@ -84,7 +84,7 @@ export function lostSafeguardsError(
 
   return new IchorError(
     'world-moved',
-    `the run has stopped, because it can no longer ${lost.map(safeguardText).join(', or ')}, as the approved plan promised: ${why}`,
+    `the run stopped because it can no longer ${lost.map(safeguardText).join(', or ')}, as the approved plan promised: ${why}`,
     { hint: `${doneSoFar} Run the same command again, and read the new plan before you approve it.` },
   );
 }

@@ -50,7 +50,7 @@ export async function spreadDns(run: Run): Promise<void> {
   const why = await moveOnePod(run, session, stopped).catch(messageOf);
   run.signal.throwIfAborted();
   if (why !== undefined)
-    run.request.onNote?.(`DNS may still depend on one node: ${why}. \`ichor status\` says what to do.`);
+    run.request.onNote?.(`DNS may still depend on one node: ${why}. \`ichor status\` shows what to do.`);
 }
 
 /** Returns the reason if the pods should have been spread, and are not. */

@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/node-names.ts';
 import { quotedPart, quotesKey, settingName } from '../../../health/origin/match.ts';
 import { listed } from '../../../health/origin/undo.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
+import { asWritten } from '../../../observe/machine-config/as-written.ts';
 import { linesOfSetting } from '../../../observe/machine-config/edited-lines.ts';
 import { NO_SECRETS } from '../../../render/configured.ts';
 import type { PlanInput } from '../step/draft.ts';
@@ -45,7 +46,11 @@ export function suspectedSettings(
   return listed([
     ...firsts.map((setting) => {
       const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, setting.node, setting);
-      return `\`${settingName(setting)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
+      const [written, ...parts] = asWritten(cluster, setting.node, setting);
+      const name = settingName(written === undefined || parts.length > 0 ? setting : written);
+      const place = lines.length === 0 && setting.change === 'removed' ? 'removed from the file' : lines.join(', ');
+
+      return `\`${name}\`${place === '' ? '' : ` (${place})`}`;
     }),
     ...values,
   ]);

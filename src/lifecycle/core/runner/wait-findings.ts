@@ -52,7 +52,7 @@ export async function withWaitFindings(
 function deadEndFinding(cause: Cause): Finding {
   return {
     ...byRule('wait-cannot-end'),
-    message: `the run will fail, since no wait ends this: ${causeText(cause)}`,
+    message: `the run will fail, because waiting cannot fix this: ${causeText(cause)}`,
     subject: cause.rule,
     hint: cause.remedy,
   };

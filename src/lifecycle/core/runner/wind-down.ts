@@ -7,7 +7,7 @@ import type { StepTools } from '../step/step-context.ts';
 import type { RunRequest } from './operation.ts';
 
 const WINDING_DOWN =
-  'Stopping: no further change begins. What was sent is still tested, and taken back if it has broken something. A second Ctrl-C or SIGTERM stops at once, and leaves it in place.';
+  'Stopping. Ichor starts no further change. It still tests the changes that it has sent, and reverts them if they broke something. A second Ctrl-C or SIGTERM stops at once and leaves them in place.';
 
 export class WindDown {
   /** The run's signal. A request to wind down aborts it as soon as no change is still waiting to be tested. */

@@ -15,7 +15,7 @@ export function admitWithVoters(step: NodeStep<{ role: NodeSpec['role'] }>, { no
 
   return {
     kind: 'wait',
-    waitingFor: `every control plane to be a healthy voter: ${etcdText(absent)}`,
+    waitingFor: `every control plane to be a healthy etcd member: ${etcdText(absent)}`,
     hint: '`ichor status` shows the members of etcd.',
   };
 }

@@ -48,7 +48,7 @@ export async function changeNode(
 ): Promise<ActionOutcome> {
   const node = await openNode(name, context, mode);
   if (node === undefined)
-    return { kind: 'retry', why: mode === 'secure' ? `${name} to answer` : `${name} to answer in maintenance` };
+    return { kind: 'retry', why: mode === 'secure' ? `${name} to answer` : `${name} to answer in maintenance mode` };
 
   try {
     return (await task(node)) ?? { kind: 'accepted' };

@@ -53,7 +53,7 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
 /** Admits the task once the control planes have settled. An earlier run may have been killed during an API server restart. */
 function whenSettled({ nodes, kubernetes }: Observation): Admission {
   for (const node of nodes.filter(({ facts }) => facts.etcd.kind === 'read')) {
-    if (!isVoter(node)) return wait(`every control plane to be a healthy voter: ${etcdText(node)}`);
+    if (!isVoter(node)) return wait(`every control plane to be a healthy etcd member: ${etcdText(node)}`);
     const laggingComponent = laggingComponents(node).find(({ part }) => part.startsWith('kube'));
     if (laggingComponent !== undefined)
       return wait(`${laggingComponent.part} on ${node.node} (${laggingComponent.why})`);

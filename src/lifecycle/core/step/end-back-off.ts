@@ -48,7 +48,7 @@ export function endBackOff(
       await node?.session.serviceRestart('kubelet', node.options);
       if (node !== undefined)
         report(
-          `restarted the kubelet, so that it starts ${stalled.map(({ pod }) => pod).join(' and ')} without a pause`,
+          `restarted the kubelet to start ${stalled.map(({ pod }) => pod).join(' and ')} without a back-off delay`,
         );
     } catch {
       signal.throwIfAborted();

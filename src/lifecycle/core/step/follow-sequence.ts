@@ -19,7 +19,7 @@ export async function followSequence(
   const why = await readSequenceFailure(session, actorId, options.signal);
   if (why === undefined) return;
   throw new IchorError('failed', `the ${name} of ${node} failed: ${why}`, {
-    hint: `Talos reboots ${node} unchanged. Its console shows the cause: correct that, then run this again.`,
+    hint: `Talos reboots ${node} unchanged. Its console shows the cause. Fix that, then run this again.`,
   });
 }
 

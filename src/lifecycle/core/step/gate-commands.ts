@@ -49,7 +49,7 @@ export async function runAfter(gated: GatedNode): Promise<string | undefined> {
     // The recorded name is untrusted, and is used only to select one of the file's commands.
     if (gate === undefined)
       report(
-        `the file has no \`after\` command for the gate ${visibleText(name)} any more: undo its \`before\` command for ${node} yourself`,
+        `the file has no \`after\` command for the gate ${visibleText(name)} any more. Undo its \`before\` command for ${node} yourself`,
       );
 
     const why = gate && (await run(gate, 'after', gated));

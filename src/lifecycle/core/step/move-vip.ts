@@ -47,7 +47,7 @@ export async function moveVipAway(node: OpenNode, context: StepContext, releaseM
     }
 
   report(
-    `the VIP ${vip} did not move: it stays on ${node.name}, and is unreachable while the API server there restarts`,
+    `the VIP ${vip} did not move away from ${node.name}, so it will be unreachable while the API server there restarts`,
   );
 }
 
@@ -81,7 +81,7 @@ export async function vacateVip(name: string, context: StepContext): Promise<voi
       await node.session.applyConfiguration({ config: staged, mode: 'staged' }, node.options);
   } catch (reason) {
     signal.throwIfAborted();
-    report(`going on, although the VIP ${vip} may still be on ${name}: ${messageOf(reason)}`, 'notice');
+    report(`continuing, although the VIP ${vip} may still be on ${name}: ${messageOf(reason)}`, 'notice');
   }
 }
 

@@ -22,7 +22,7 @@ export interface ExpectedNodeState {
 export function checkRecovered(node: NodeObservation, place: ExpectedNodeState): Judgement | undefined {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
-  if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
+  if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy etcd member (${etcdText(node)})`);
   if (!place.isReady) return undefined;
 
   const kubernetes = valueOf(node.facts.kubernetesNode);
@@ -93,11 +93,11 @@ export function cameUpWithoutConfig(node: string): Judgement {
   return {
     kind: 'failed',
     code: 'failed',
-    message: `${node} is in maintenance: it came up without its config`,
-    hint: 'The node could not find or read its STATE partition; the console says why. `ichor apply` sends the config again.',
+    message: `${node} came up without its config, in maintenance mode`,
+    hint: 'The node could not find or read its STATE partition. Its console shows why. `ichor apply` sends the config again.',
   };
 }
 
 /** The boot menu has entries that wipe the disk. They are next to the normal entries and show the same version. */
 export const BOOT_MENU =
-  'In the boot menu, choose the entry with only a Talos version; after an upgrade there are two. Never choose one that says "Reset": it wipes the node.';
+  'In the boot menu, choose the entry with only a Talos version. After an upgrade there are two such entries. Never choose one that says "Reset", because that wipes the node.';

@@ -56,7 +56,7 @@ async function announceWipe(node: string, { bootServers, report }: StepContext):
     ?.announceWipe(node)
     .catch((reason: unknown) =>
       report(
-        `warning: boot servers cannot be told of the wipe (${messageOf(reason)}). If \`ichor serve netboot\` runs, type \`boot ${node}\` in its terminal`,
+        `warning: Ichor cannot notify boot servers of the wipe (${messageOf(reason)}). If \`ichor serve netboot\` runs, type \`boot ${node}\` in its terminal`,
         'notice',
       ),
     );

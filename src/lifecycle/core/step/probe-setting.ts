@@ -12,7 +12,7 @@ export function probeSetting(context: StepContext): Omit<Probe, 'nodes'> | undef
   const server = context.kubernetes?.()?.objects;
   const name = `ichor-probe-${Math.round(clock.now()).toString(36)}`;
   const onLeftover = (reason: unknown): void =>
-    report(`the test pods could not be removed (${messageOf(reason)}); they expire in five minutes`);
+    report(`the test pods could not be removed (${messageOf(reason)}). They expire in five minutes`);
 
   return (
     server && {

@@ -27,8 +27,8 @@ export async function pullImage(
 
     const why = messageOf(reason);
     const check = isTransientText(why)
-      ? 'Several attempts failed: check that the registry is up, and that the node reaches it.'
-      : 'Check that the image exists, and that the node reaches the registry: its name servers, its route there, `machine.registries`.';
+      ? 'Several attempts failed. Check that the registry is up and that the node can reach it.'
+      : 'Check that the image exists and that the node can reach the registry. Look at its name servers, its routes and `machine.registries`.';
     throw new IchorError('failed', `${name} cannot pull ${image}: ${why}`, {
       cause: reason,
       hint: `${name} was not changed to this image, and finished steps stay in place. ${check} Then run this again.`,

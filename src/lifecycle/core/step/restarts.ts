@@ -102,5 +102,5 @@ export function steadinessOf(
 function failedRestartHint(node: string, component: string): string {
   const name = shellWord(node);
   const service = shellWord(component);
-  return `The config is stored, and ${component} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
+  return `The node has the new config, but ${component} does not start with it. \`ichor logs ${name} ${service}\` shows why. No further node is changed. Correct the file and run this again. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
 }

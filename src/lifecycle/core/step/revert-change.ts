@@ -71,7 +71,7 @@ function reverseOf(step: Step, waitsFor: Texts): Step {
     preconditions: [],
     facts: [],
     waitsFor,
-    waitingFor: `${step.node ?? 'the cluster'} to be sound again`,
+    waitingFor: `${step.node ?? 'the cluster'} to be healthy again`,
   };
 }
 
@@ -99,7 +99,7 @@ function definitionFor(revert: Revert): StepDefinition {
       needsComponents,
       goesOnWithout,
     }),
-    describe: () => `take back the step "${original.describe(step)}"`,
+    describe: () => `revert the step "${original.describe(step)}"`,
     judge: (_step, observation, before, accepted = 0) => judge(revert, observation, before, accepted),
     whileWaiting: ({ node = '' }, tools, report) => endBackOff(node, tools, report, { revivesPods: true }),
     action: {
@@ -118,9 +118,9 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
   if (node.facts.bootId.kind === 'unread') return pending(`${name} to report its boot id`);
 
   const hasActed = rebootsNode(step) ? hasRebooted(node, before) : accepted > 0;
-  if (before === undefined || !hasActed) return due(`${name} to take its former config`);
+  if (before === undefined || !hasActed) return due(`${name} to accept its previous config`);
   if (monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS)
-    return pending(`${name} to act on its former config`);
+    return pending(`${name} to apply its previous config`);
 
   const whyNotBack = kindOf(step).rollback?.whyNotBack(step, node);
   if (whyNotBack !== undefined) return failed(whyNotBack);
@@ -131,7 +131,7 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
     if (state.kind === 'healthy' || isUnseenNode) continue;
 
     const why = state.kind === 'down' ? state.why : 'it has not started';
-    return faulty(`${component} on ${name} (${why})`, '`ichor doctor` looks for the cause.');
+    return faulty(`${component} on ${name} (${why})`, 'Run `ichor doctor` to find the cause.');
   }
 
   const running = componentsRestartedBy(step).filter(
@@ -139,15 +139,11 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
   );
   const isBack =
     kindOf(step).rollback === undefined
-      ? `${name} has its former config`
-      : `${name} was rolled back to its former image and config`;
+      ? `${name} has its previous config again`
+      : `${name} was rolled back to its previous image and config`;
   if (running.length === 0) return { kind: 'done', evidence: isBack };
 
-  return {
-    kind: 'done',
-    evidence: `${isBack}, and runs ${running.join(', ')} with it`,
-    steady: steadinessOf(node, running),
-  };
+  return { kind: 'done', evidence: isBack, steady: steadinessOf(node, running) };
 }
 
 async function run(revert: Revert, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {

@@ -20,6 +20,8 @@ export type RevertMethod =
 /** How long something that worked before a change may fail before it counts as broken. A certificate's approver may take a minute. */
 export const GRACE_MS = 100_000;
 
+export const CHANGES_A_VOLUME = 'it changes a volume';
+
 export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
   return limits.onFailure === 'revert';
 }
@@ -45,13 +47,13 @@ function whyIrreversible(step: Step): string | undefined {
   if (lasts !== undefined) return lasts;
   if (sendsConfig === undefined) return undefined;
 
-  if (repairs === true) return 'it is a repair, and the former config may be broken too';
-  if (sendsConfig === 'volumes') return 'it changes a volume';
+  if (repairs === true) return 'it is a repair, and the previous config may be broken too';
+  if (sendsConfig === 'volumes') return CHANGES_A_VOLUME;
   if (followsBoot === true) return 'it is part of an install';
   if (downgrade !== undefined) return 'it is a downgrade';
 
   const isNewMinor = setsVersion?.product === 'Kubernetes' && !isSameMinor(setsVersion.from, setsVersion.to);
-  return isNewMinor ? 'a new minor of Kubernetes may store what the former one cannot read' : undefined;
+  return isNewMinor ? 'a new Kubernetes minor version may store data that the previous one cannot read' : undefined;
 }
 
 /** Returns false if either text is no version. */

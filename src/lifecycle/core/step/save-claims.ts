@@ -69,7 +69,7 @@ export async function requireSavable(node: string, context: StepContext): Promis
   await listBackups(node, context);
 
   if ((await readBackupJob(serverOf(context), node, context.signal)) === undefined)
-    throw unsavedError(node, 'volume-backup is not installed there yet, which `ichor apply` does');
+    throw unsavedError(node, 'volume-backup is not installed there yet (`ichor apply` installs it)');
 }
 
 /**
@@ -86,7 +86,8 @@ export async function saveClaims(
 
   const filled = await claimsWithFiles(node, claims, context);
   const empty = claims.filter((name) => !filled.some(({ claim }) => claim === name));
-  if (empty.length > 0) report(`no new backup of ${empty.join(', ')}, since ${node} has no files of it`, 'notice');
+  if (empty.length > 0)
+    report(`skipped the backup of ${empty.join(', ')}, because ${node} has no files to back up`, 'notice');
   if (filled.length === 0) return;
 
   const items = filled.map(({ path }) => [posix.basename(path), 'before-wipe'] as const);
@@ -121,7 +122,11 @@ async function stopUsers(
   const stopping = users.filter(({ controller }) => controller !== undefined);
 
   for (const pod of users.filter((user) => !stopping.includes(user)))
-    report(`warning: the pod ${podName(pod)} runs during the backup, since nothing would start it again`, 'notice');
+    report(
+      `warning: the pod ${podName(pod)} keeps running during the backup, because no controller would restart it`,
+      'notice',
+    );
+
   if (stopping.length === 0) return;
 
   await cordon();
@@ -157,6 +162,6 @@ async function claimsWithFiles(node: string, claims: Texts, context: StepContext
 
 function unsavedError(node: string, why: string, cure = 'Fix the cause, and run this again.'): IchorError {
   return new IchorError('failed', `the PVCs of ${node} could not be backed up: ${why}`, {
-    hint: `Nothing was erased on ${node}. ${cure} To go on with the backups that exist, add ${confirmText([skipSaveToken(node)])}.`,
+    hint: `Nothing was erased on ${node}. ${cure} To continue with the existing backups, add ${confirmText([skipSaveToken(node)])}.`,
   });
 }

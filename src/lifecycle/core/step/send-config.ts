@@ -73,7 +73,7 @@ export async function refuseDuringTry(
     'refused',
     `${name} runs a config in try mode, and ${refused} until that config is kept or reverted`,
     {
-      hint: "The node goes back to its old config by itself, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
+      hint: "The node reverts to its previous config automatically, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
     },
   );
 }
@@ -87,7 +87,7 @@ export async function refuseIfOthersStaged(node: OpenNode): Promise<void> {
 export function stagedConfigError(node: string): IchorError {
   return new IchorError(
     'refused',
-    `${node} has another config stored for its next boot, which differs from its running config: a change now would discard one of the two`,
+    `${node} has a different config staged for its next boot, and a change now would discard one of its two configs`,
     { hint: 'Reboot the node to apply the staged config. Then run this again.' },
   );
 }

@@ -179,6 +179,8 @@ export interface SavedFile {
   /** A label such as `etcd backup`. */
   readonly what: string;
   readonly path: string;
+  /** Tells the user how to keep the file from being lost. It is printed under the run's "Next:". */
+  readonly safeguard?: string;
 }
 
 export interface StepContext extends StepTools {

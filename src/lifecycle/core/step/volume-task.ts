@@ -88,7 +88,7 @@ export async function runBackupJob(
 }
 
 function notInstalledText(node: string): string {
-  return `${node} has no CronJob of volume-backup yet, which \`ichor apply\` installs`;
+  return `${node} has no volume-backup CronJob yet (\`ichor apply\` installs it)`;
 }
 
 /** Resolves with the reason if the pod fails. */
@@ -111,7 +111,7 @@ async function endPod(name: string, tools: TaskTools): Promise<string | undefine
   return awaitPod(name, tools, (pod) =>
     pod === undefined
       ? { result: undefined }
-      : { stall: `the pod ${namespace}/${name} of an earlier run does not end` },
+      : { stall: `the pod ${namespace}/${name} of an earlier run does not terminate` },
   );
 }
 

@@ -141,7 +141,7 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
 
   if (!(await apiServerAnswers(deps, address, signal)))
     throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
-      hint: '`ichor status` says more.',
+      hint: '`ichor status` shows details.',
     });
 
   return { address, owner, others };

@@ -33,7 +33,7 @@ function server(wanted: string, running?: string, more: Partial<KubernetesCompon
 testJudge(upgradeKubernetes, { part: 'kube-apiserver', version: 'v1.36.3', image: `${SERVER}:v1.36.3` }, [
   ['the new version runs', seen(secure('cp-1', server('v1.36.3', 'v1.36.3'))), 'done', 'v1.36.3 runs'],
   [
-    'its config names the old one',
+    'its config specifies the old one',
     seen(secure('cp-1', server('v1.35.4', 'v1.35.4'))),
     'pending',
     'to specify registry',

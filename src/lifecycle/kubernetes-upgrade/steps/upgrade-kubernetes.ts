@@ -216,7 +216,7 @@ function obstacles(
   return [
     {
       message: `${skew.part} on ${step.node} cannot be upgraded to ${skew.version} yet: the API server on ${skew.server} is older, and no component may be newer than an API server`,
-      hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.',
+      hint: 'Run the upgrade on all control planes. Without `--node`, Ichor upgrades the API servers first.',
     },
   ];
 }
@@ -253,7 +253,7 @@ function completed(config: string, args: Arguments, talos: string): string {
 }
 
 function settingsOf({ changes = [], drops = [], version }: Arguments): Texts {
-  return [...changes, ...drops.map((drop) => `remove what ${version} refuses from ${drop}`)];
+  return [...changes, ...drops.map((drop) => `remove the settings that ${version} refuses from ${drop}`)];
 }
 
 /** Finds a component of the step that would be ahead of an API server. Kubernetes' skew policy counts only minors. */

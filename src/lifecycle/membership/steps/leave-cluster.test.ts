@@ -17,7 +17,7 @@ const LISTED = { memberId: '00000000000000a1' };
 const GONE = { memberId: '00000000000000b2' };
 
 testJudge(removeMember, GONE, [
-  ['the others do not know it', seen(away('cp-1'), secure('cp-2', VOTER)), 'done', 'etcd has 1 members without it'],
+  ['the others do not know it', seen(away('cp-1'), secure('cp-2', VOTER)), 'done', 'remaining members: 1'],
   ['no etcd answers', seen(away('cp-1')), 'pending', 'a control plane whose etcd answers'],
   ['only a learner answers', seen(away('cp-1'), secure('cp-2', LEARNER)), 'pending', 'whose etcd answers'],
 ]);

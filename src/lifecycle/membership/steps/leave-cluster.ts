@@ -41,7 +41,7 @@ export const removeMember = defineStep<MemberStep>({
     if (lists.length === 0) return pending('a control plane whose etcd answers');
     return lists.flat().some(({ id }) => id === step.args.memberId)
       ? due(`${step.node} to be removed from etcd`)
-      : done(`etcd has ${lists[0]?.length ?? 0} members without it`);
+      : done(`removed from etcd (remaining members: ${lists[0]?.length ?? 0})`);
   },
   action: { admit: whenNoMember, run: removeFromEtcd },
 });

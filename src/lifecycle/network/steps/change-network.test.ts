@@ -32,7 +32,7 @@ testJudge(changeNetwork, args, [
   ['it only tries it', seen(secure('cp-1', WELL, NEW, trial(2, true))), 'pending', 'to keep its new network'],
   ['it does not say whether it tries', seen(secure('cp-1', WELL, NEW)), 'pending', 'is in try mode'],
   ['it tries another config', foreignTry, 'pending', 'to finish trying'],
-  ['it fell back', seen(secure('cp-1', WELL, OLD, trial(3))), 'failed', 'back on its old network', { before }],
+  ['it fell back', seen(secure('cp-1', WELL, OLD, trial(3))), 'failed', 'reverted to its previous network', { before }],
   ['kept, and not Ready', seen(secure('cp-1', WELL, NOT_READY, NEW, trial(3))), 'pending', 'Ready'],
   ['kept, and well', seen(secure('cp-1', WELL, NEW, trial(3))), 'done', 'is healthy; applied: routes', { before }],
 ]);
@@ -40,5 +40,5 @@ testJudge(changeNetwork, args, [
 testAdmit(changeNetwork, args, [
   ['all are well', before, 'go'],
   ['it tries another config', foreignTry, 'to finish trying'],
-  ['another control plane does not vote', seen(...before.nodes, secure('cp-2', LEARNER)), 'healthy voter'],
+  ['another control plane does not vote', seen(...before.nodes, secure('cp-2', LEARNER)), 'healthy etcd member'],
 ]);

@@ -73,7 +73,7 @@ export const changeNetwork = defineStep<NetworkStep>({
   }),
   outcome: (step) =>
     isLeftOver(step)
-      ? { does: ['keep or revert its trial config'] }
+      ? { does: ['keep or revert its try-mode config'], finished: 'left try mode' }
       : {
           does: [`try the new ${step.args.hasUnknown ? '' : 'network '}config`, 'keep it if the node stays reachable'],
           settings: step.args.changes,
@@ -129,7 +129,7 @@ export function planNetworkChanges(draft: Draft): void {
 }
 
 function trialLoss({ name }: NodeSpec): string {
-  return `${name} tries a new config: if that cuts it off, the only control plane is unreachable for ${TRY_MS / 60_000} minutes`;
+  return `${name} tries a new config. If that cuts it off, the only control plane is unreachable for ${TRY_MS / 60_000} minutes`;
 }
 
 interface PendingNetworkChange {
@@ -166,11 +166,11 @@ function planNode(draft: Draft, { node, observed, differences, after, onlyOpens 
       ...(!isLeftOver && cannotCutOff(draft.input.cluster, node, observed, differences) && { staysReachable: true }),
     },
     because: isLeftOver
-      ? 'it runs a config in try mode, and reverts it by itself'
+      ? 'it runs a config in try mode, and will revert it automatically'
       : 'its running config differs from the file',
     // A trial that is already running disturbs nothing more.
     impact: isLeftOver || onlyOpens === true ? 'live' : 'network',
-    preconditions: ['every control plane is a healthy voter of etcd', 'the node has no other staged config'],
+    preconditions: ['every control plane is a healthy etcd member', 'the node has no other staged config'],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: plannedStepIds(draft, after === undefined ? [] : [after]),
     waitingFor: `${node.name} to be healthy with its new ${differences.some(({ effect }) => effect?.kind === 'unknown') ? 'config' : 'network'}`,
@@ -192,7 +192,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer`,
-      `The node goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
+      `The node reverts to its previous ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
     );
 
   const { config, configTrial: trial } = node.facts;
@@ -222,7 +222,7 @@ export function revertedFailure(name: string, subject = 'network'): Judgement & 
   return {
     kind: 'failed',
     code: 'failed',
-    message: `${name} is back on its old ${subject}`,
+    message: `${name} reverted to its previous ${subject}`,
     saysLastWait: true,
     hint: `Correct the ${subject} of ${name} in the file, and run this again. ${LATER_NODES_UNCHANGED}`,
   };
@@ -277,7 +277,7 @@ export async function tryNetwork(
   if (blocker !== undefined) return blocker;
 
   context.report(
-    `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
+    `${node.name} tries its new ${subjectOf(step)}. Unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );
 
   if (step.kind === changeNetwork.kind) {

@@ -59,7 +59,13 @@ testJudge(moveNode, args, [
     `cp-1 to move to ${TO}`,
     { before },
   ],
-  ['it went back', seen(secure('cp-1', ...OLD, trial(false, 3))), 'failed', 'back on its old network', { before }],
+  [
+    'it went back',
+    seen(secure('cp-1', ...OLD, trial(false, 3))),
+    'failed',
+    'reverted to its previous network',
+    { before },
+  ],
   ['it tries the new one', seen(secure('cp-1', ...NEW, READY, trial(true))), 'pending', 'to keep its new address'],
   ['somebody else tries a config', seen(secure('cp-1', ...OLD, trial(true, 1, false))), 'pending', 'to finish trying'],
   ['its pods know the old one', seen(secure('cp-1', ...NEW, registered(NOTED))), 'pending', 'to reboot with its new'],
@@ -86,11 +92,11 @@ testJudge(moveNode, { ...args, places: [] }, [
     'an earlier run was cut off, and it went back',
     seen(secure('cp-1', ...OLD, trial(false))),
     'replan',
-    'back at its old',
+    'reverted to its previous',
   ],
 ]);
 
 testAdmit(moveNode, args, [
   ['all are well', seen(secure('cp-1', ...OLD, trial(false))), 'go'],
-  ['etcd is not whole', seen(secure('cp-1', ...OLD, trial(false)), secure('cp-2', LEARNER)), 'healthy voter'],
+  ['etcd is not whole', seen(secure('cp-1', ...OLD, trial(false)), secure('cp-2', LEARNER)), 'healthy etcd member'],
 ]);

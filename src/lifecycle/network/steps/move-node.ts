@@ -139,10 +139,10 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     },
     because: isBegun
       ? 'it has its new address, but its pods still use the old one'
-      : `it runs at ${from}, and the file says ${to ?? 'dhcp'}`,
+      : `it runs at ${from}, but the file specifies ${to ?? 'dhcp'}`,
     impact: 'reboot',
     preconditions: [
-      'every control plane is a healthy voter of etcd',
+      'every control plane is a healthy etcd member',
       'no other machine has the new address',
       'the node has no other staged config',
     ],
@@ -169,7 +169,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer`,
-      `If the node cannot be reached at ${to}, it goes back to its old address ${TRY_MS / 60_000} minutes after the change.`,
+      `If the node cannot be reached at ${to}, it reverts to its previous address ${TRY_MS / 60_000} minutes after the change.`,
     );
 
   const { config, configTrial: trial } = node.facts;
@@ -196,7 +196,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
   if (!hasAddress)
     return places.size > 0
       ? pending(`${name} to have the address ${to}`)
-      : { kind: 'replan', why: `${name} is back at its old address` };
+      : { kind: 'replan', why: `${name} reverted to its previous address` };
 
   const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it still gets from ${holder}`);
@@ -215,7 +215,7 @@ function failedMove({ node: name, args: { to } }: MoveStep, { facts }: NodeObser
   if (to === '' || valueOf(facts.addresses)?.some((cidr) => isInside(to, cidr)) !== false) return failure;
   return {
     ...failure,
-    hint: `Check the network of ${name} in the file, and the route to ${to}. If that network exists only at another place, \`ichor plan\` says how to store it for the next boot instead. ${LATER_NODES_UNCHANGED}`,
+    hint: `Check the network of ${name} in the file, and the route to ${to}. If that network exists only at another location, \`ichor plan\` shows how to store it for the next boot instead. ${LATER_NODES_UNCHANGED}`,
   };
 }
 
@@ -239,7 +239,7 @@ export function judgeArrival({ node, facts }: NodeObservation, to: string): Judg
     );
 
   return registered.formerPlace === undefined
-    ? done(`${node} runs at ${to}, and etcd and Kubernetes report that address`)
+    ? done(`${node} moved to ${to}`)
     : due(`the record of the move to be removed from ${node}`);
 }
 

@@ -80,7 +80,7 @@ function judge(step: PrepareStep, observation: Observation): Judgement {
     return {
       kind: 'pending',
       waitingFor: `etcd to list ${name} at ${args.to}`,
-      hint: 'No node was powered off. etcd needs its quorum for this: `ichor status` shows the members.',
+      hint: 'No node was powered off. etcd needs its quorum for this. `ichor status` shows the members.',
       patienceMs: TRY_MS / 2,
     };
 

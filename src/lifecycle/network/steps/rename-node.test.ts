@@ -53,5 +53,5 @@ testJudge(renameNode, args, [
 
 testAdmit(renameNode, args, [
   ['all are well', seen(secure('cp-1', RUNNING, VOTER, boot('1'))), 'go'],
-  ['etcd is not whole', seen(secure('cp-1', RUNNING, LEARNER, boot('1'))), 'healthy voter'],
+  ['etcd is not whole', seen(secure('cp-1', RUNNING, LEARNER, boot('1'))), 'healthy etcd member'],
 ]);

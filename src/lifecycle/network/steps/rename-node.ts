@@ -118,7 +118,7 @@ function planNode(draft: Draft, { node, observed, from, changes }: PendingRename
       ? `it has its new name, and Kubernetes still has the Node ${from}`
       : `it runs as ${from}, and the file calls it ${node.name}`,
     impact: isLeftOver ? 'live' : 'reboot',
-    preconditions: ['every control plane is a healthy voter of etcd', `no volume is bound to the name ${from}`],
+    preconditions: ['every control plane is a healthy etcd member', `no volume is bound to the name ${from}`],
     facts: factDigests(draft, observed, ['config', 'kubernetesNode']),
     waitingFor: `${node.name} to be known by its new name`,
     estimateMs: isLeftOver ? ESTIMATES_MS.apply : ESTIMATES_MS.rebootMetal,
@@ -168,7 +168,7 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
     return due(`the Node ${from} to be deleted`);
 
-  return done(`${from} is now named ${name}, including in etcd and Kubernetes`);
+  return done(`${from} is now named ${name}`);
 }
 
 async function run(step: RenameStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {

@@ -70,7 +70,7 @@ export function planMetaWrites(draft: Draft): void {
     draft.differences.push({
       node: node.name,
       differences: [{ document: 'META', path: 'key 10', change: 'changed', ...change }],
-      why: "it would change the node's network with no rollback; reinstall the node from its new boot medium",
+      why: "it would change the node's network with no rollback. Reinstall the node from its new boot media",
     });
   }
 }

@@ -23,12 +23,7 @@ const WELL = { bootId: '1', wasVoter: true, wasReady: true, cni: 'flannel' };
 const TALOS = { talos: read('v1.13.9', 'test') };
 
 testJudge(restartNode, WELL, [
-  [
-    'it is back',
-    seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), TALOS)),
-    'done',
-    'has rebooted, and runs v1.13.9',
-  ],
+  ['it is back', seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), TALOS)), 'done', 'rebooted into Talos v1.13.9'],
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'))), 'pending', 'to reboot'],
   ['its boot is not known', seen(secure('cp-1', RUNNING, VOTER, READY)), 'pending', 'to report its boot id'],
   ['it boots', seen(secure('cp-1', stage('booting'), VOTER, READY, boot('2'))), 'pending', 'to finish booting'],
@@ -55,7 +50,7 @@ testJudge(restartNode, { bootId: '1', wasVoter: false, wasReady: false }, [
     'it was already unhealthy before the reboot',
     seen(secure('cp-1', RUNNING, NOT_READY, boot('2'))),
     'done',
-    'has rebooted',
+    'rebooted into Talos',
   ],
 ]);
 
@@ -72,7 +67,7 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
     'it is back with the previous version',
     seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), { talos: read('v1.13.8', 'test') })),
     'done',
-    'has rebooted, and runs v1.13.8',
+    'rebooted into Talos v1.13.8',
   ],
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'), TALOS)), 'pending', 'to reboot'],
 ]);

@@ -63,10 +63,10 @@ export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'h
   reads: ['identity', 'power'],
   deadlineMs: POWER_DEADLINE_MS,
   describe: ({ node }) => `boot the wiped ${node} from the network`,
-  outcome: () => ({ does: ['boot into maintenance'] }),
+  outcome: () => ({ does: ['boot into maintenance mode'] }),
   judge(step, observation, _, accepted = 0) {
     const seen = nodeIn(observation, step.node);
-    if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance at ${seen.reached.address}`);
+    if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance mode at ${seen.reached.address}`);
     // The machine may skip maintenance mode: if the node is armed, the boot server gives it its config without asking.
     if (seen?.reached.kind === 'secure') return done('answers with a config');
     return accepted === 0 ? due(`${step.node} to wipe its disk`) : pendingTalosAnswer(step, seen);

@@ -108,7 +108,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
       args.was === 'secure' && (args.from ?? 'disk') === 'disk' && seen.reached.kind === 'maintenance';
     return hasLostConfig
       ? cameUpWithoutConfig(node)
-      : done(`Talos answers${seen.reached.kind === 'maintenance' ? ' in maintenance' : ''}`);
+      : done(`Talos answers${seen.reached.kind === 'maintenance' ? ' in maintenance mode' : ''}`);
   }
 
   const { wasVoter = false, wasReady = false, cni, cordoned = false } = args;

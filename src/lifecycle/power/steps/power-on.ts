@@ -66,6 +66,6 @@ export function pendingTalosAnswer(
     kind: 'pending',
     waitingFor: isOff ? `${node} to start (it is powered off)` : `Talos on ${node} to answer`,
     patienceMs: args.bootMs,
-    hint: `${where} shows the progress, and \`ichor power status ${shellWord(node)}\` what its devices report. A slow machine needs a longer \`power.bootTimeout\`.${wake}`,
+    hint: `${where} shows the progress. \`ichor power status ${shellWord(node)}\` shows what its devices report. A slow machine needs a longer \`power.bootTimeout\`.${wake}`,
   };
 }

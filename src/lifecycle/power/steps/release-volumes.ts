@@ -30,19 +30,22 @@ export const releaseAllVolumes = defineStep<ClusterStep<{ nodes: Texts }>>({
     async run({ args }, context) {
       using deadline = withDeadline(context.clock, RELEASE_MS + 2 * CALLS_MS, context.signal);
       const warning = await release(args.nodes, { ...context, signal: deadline.signal }).catch(
-        (reason: unknown) => `going on, although network volumes may still be in use: ${messageOf(reason)}`,
+        (reason: unknown) => `continuing, although network volumes may still be in use: ${messageOf(reason)}`,
       );
       context.signal.throwIfAborted();
       if (warning !== undefined) context.report(warning, 'notice');
 
-      return { kind: 'accepted', evidence: warning === undefined ? 'they are released' : 'not all are released' };
+      return {
+        kind: 'accepted',
+        evidence: warning === undefined ? 'network volumes released' : 'some network volumes are still in use',
+      };
     },
   },
 });
 
 async function release(nodes: Texts, { kubernetes, clock, report, signal }: StepContext): Promise<string | undefined> {
   const server = kubernetes?.()?.objects;
-  if (server === undefined) return 'going on, although no API server answers: network volumes may still be in use';
+  if (server === undefined) return 'continuing, although no API server answers. Network volumes may still be in use';
 
   // The power may fail during the wait, so Talos learns at once to lift the cordons. Ichor's record is for an interrupted run.
   await Promise.all(

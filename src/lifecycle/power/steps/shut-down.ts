@@ -66,7 +66,7 @@ export const shutDown = defineStep<ShutdownStep>({
 export function judgeSilence(step: NodeStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node === undefined) return pending(`${step.node} to be observed`);
-  if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('its virtual machine is off');
+  if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('VM powered off');
 
   // A node that did not answer even before the call may only be hard to reach.
   if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to power off`);
@@ -75,5 +75,5 @@ export function judgeSilence(step: NodeStep, observation: Observation, before?: 
   const last = node.reached.away?.at(-1);
   return last === undefined || last.isUp
     ? pending(`${step.node} to power off (its API is closed, and its system is still up)`)
-    : done('nothing answers at its address any more');
+    : done('powered off (it no longer answers)');
 }

@@ -31,7 +31,7 @@ function judge({ args: { controlPlanes, vip } }: EndpointStep, observation: Obse
   if (silent.length > 0)
     return pending(
       `the API server of ${namesOf(silent)}`,
-      'The workers reboot only when the endpoint answers. `ichor doctor` says what keeps this control plane from serving it.',
+      'The workers reboot only when the endpoint answers. `ichor doctor` shows what keeps this control plane from serving it.',
     );
 
   return done(`the API server of ${namesOf(behind)} is ready`);

@@ -19,7 +19,7 @@ const ARGS = { controlPlanes: ['cp-1', 'cp-2'], confirmed: [], snapshot: 'etcd.d
 const EMPTY = secure('cp-1', stage('booting'), NO_ETCD);
 
 testJudge(recoverEtcd, ARGS, [
-  ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'healthy voter'],
+  ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'is healthy'],
   ['a learner is no voter', seen(secure('cp-1', LEARNER)), 'pending', 'etcd on cp-1'],
   ['a voter that is not healthy', seen(secure('cp-1', SICK_VOTER)), 'pending', 'to become healthy'],
   ['no etcd yet', seen(EMPTY), 'pending', 'to start'],

@@ -57,7 +57,7 @@ export const rebootWatchers = defineStep<NodeStep<{ role?: string; isForCa?: tru
   describe: ({ node, args }) =>
     args.isForCa
       ? `reboot ${node} again, so that its pods read the new Kubernetes CA`
-      : `reboot ${node}, so that its kubelet and pods forget the replaced data`,
+      : `reboot ${node}, so that its kubelet and pods drop their cached data`,
   // The outage of the control planes lasts longer, and `recover-etcd` names it.
   outcome: ({ args }) => ({
     does: [args.isForCa ? 'reboot again for the new CA' : 'reboot without a drain'],
@@ -67,7 +67,7 @@ export const rebootWatchers = defineStep<NodeStep<{ role?: string; isForCa?: tru
     const seen = nodeIn(observation, node);
     if (seen?.reached.kind !== 'secure')
       return pending(`${node} to answer again`, 'The console of the machine shows the progress.');
-    if (hasRebooted(seen, before)) return done('it has rebooted');
+    if (hasRebooted(seen, before)) return done('rebooted');
     return (valueOf(seen.facts.bootId) === undefined ? pending : due)(`${node} to reboot`);
   },
   action: {
@@ -85,7 +85,7 @@ export const refreshKubelet = defineStep<NodeStep>({
   deadlineMs: 10 * 60_000,
   describe: ({ node }) => `restart the kubelet of ${node}, so that it reads the restored data`,
   outcome: () => ({ does: [] }),
-  judge: doneOnceCalled('its kubelet has restarted'),
+  judge: doneOnceCalled('kubelet restarted'),
   action: {
     admit: whenIdle,
     run: onNode((_step, _context, { session, options }) => session.serviceRestart('kubelet', options)),
@@ -186,7 +186,7 @@ export const awaitRootCa = defineStep<ClusterStep<{ controlPlane: string }>>({
   outcome: () => NO_OUTCOME,
   judge: doneOnceCalled(
     'every namespace has the new CA',
-    'The data is restored. The log of kube-controller-manager says what keeps it from writing that ConfigMap, such as an admission webhook. Fix that, and then run `ichor reboot NODE` for each node that was not erased.',
+    'The data is restored. The log of kube-controller-manager shows what keeps it from writing that ConfigMap, such as an admission webhook. Fix that, and then run `ichor reboot NODE` for each node that was not erased.',
   ),
   action: {
     admit: whenApiAnswers,

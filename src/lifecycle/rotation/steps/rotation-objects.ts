@@ -115,7 +115,7 @@ async function secretsUnderOtherKeys(context: StepContext): Promise<number> {
 export const awaitTokensRead = defineTask({
   kind: 'await-tokens-read',
   does: 'wait until pods have read their new tokens',
-  evidence: 'pods have had 90 s to read their new tokens',
+  evidence: 'waited 90 s for pods to read their new tokens',
   outcome: NO_OUTCOME,
   run: (_, { clock, signal }) => sleep(clock, 90_000, signal),
 });

@@ -75,12 +75,12 @@ function judgeBoot(
 
   const secretState = valueOf(node.facts.rotation)?.secrets[id];
   if (secretState === undefined || !acceptsConfigChanges(node)) return pending(`${name} to finish booting`);
-  if (secretState.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
+  if (secretState.running === 'new') return awaits?.(node) ?? done('rebooted with the new secret');
   if (secretState.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
 
   return failed(
     `${name} has lost the staged config with the new secret`,
-    'Run the same command again: it stages the config again.',
+    'Run the same command again to stage the config again.',
   );
 }
 
@@ -92,7 +92,7 @@ export const renewTokens = defineStep<NodeStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   describe: ({ node }) => `restart the kubelet of ${node}, which gives its pods new tokens`,
-  outcome: () => ({ does: ['restart the kubelet'] }),
+  outcome: () => ({ does: ['restart the kubelet'], finished: 'kubelet restarted', impliesRestarts: true }),
   judge({ node: name }, observation, before) {
     const node = nodeIn(observation, name);
     if (node?.reached.kind !== 'secure') return judgeUnreachable(name, node?.reached);

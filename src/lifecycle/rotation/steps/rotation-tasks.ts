@@ -21,7 +21,7 @@ export const storeSecrets = defineTask({
 export const awaitControlPlanes = defineTask({
   kind: 'await-control-planes',
   does: 'wait for etcd and the Kubernetes API',
-  evidence: 'every control plane is a healthy voter, and its API server is ready',
+  evidence: 'all control planes are healthy',
   outcome: NO_OUTCOME,
   deadlineMs: 30 * 60_000,
   needsApi: true,
@@ -58,8 +58,7 @@ async function tryEverywhere(
 ): Promise<{ readonly seen: string } | { readonly waitingFor: string }> {
   const trials = TRIALS[change.name];
   const title = SECRET_TITLES[change.name];
-  if (trials === undefined)
-    return { seen: `no node has the old ${title} any more; no server accepts it as a credential` };
+  if (trials === undefined) return { seen: `no node has the old ${title} any more` };
 
   const planes = controlPlanes(context.cluster).map(({ name }) => name);
   const tried: string[] = [];
@@ -92,7 +91,7 @@ async function tryEverywhere(
 export const finishSecrets = defineTask({
   kind: 'finish-rotation',
   does: 'replace the old secrets in the bundle',
-  evidence: 'every node has the new secrets, and so has the bundle',
+  evidence: 'the old secrets were replaced in the bundle',
   outcome: NO_OUTCOME,
   async run(secrets, context) {
     for (const { node, reached, facts } of context.observation.nodes) {

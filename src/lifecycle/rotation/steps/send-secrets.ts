@@ -72,7 +72,7 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
-  if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to act on its new config`);
+  if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to apply its new config`);
 
   return judgeRestarts(node, { components: args.restarts, before, evidence: 'it runs the new config' });
 }

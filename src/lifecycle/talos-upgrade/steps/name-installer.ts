@@ -32,7 +32,7 @@ export async function stageInstaller(node: OpenNode, installer: string, { report
     if (config !== stored) await sendConfig(node, config, 'staged');
   } catch (reason) {
     if (!(reason instanceof IchorError) || isTalosError(reason)) throw reason;
-    report(`the config of ${node.name} keeps naming the old installer (${reason.message})`, 'notice');
+    report(`the config of ${node.name} still specifies the old installer (${reason.message})`, 'notice');
   }
 }
 
@@ -44,14 +44,17 @@ export const nameInstaller = defineStep<NodeStep<{ installer: string }>>({
   sendsConfig: 'other',
   settles: (_step, difference) => isInstallerImageChange(difference),
   traits: () => ({ isRoutine: true }),
-  describe: ({ node }) => `name the running installer in the config of ${node}`,
-  outcome: () => ({ does: [], settings: ['name the running installer in the config, for tuppr'] }),
+  describe: ({ node }) => `record the running installer in the config of ${node}`,
+  outcome: () => ({ does: [], settings: ['record the running installer in the config, for tuppr'] }),
   judge({ node, args }, observation) {
     const facts = nodeIn(observation, node)?.facts;
     const config = facts && valueOf(facts.config);
     if (config === undefined) return pending(`the config of ${node}`);
+
     const isOld = config.differences.some((one) => isInstallerImageChange(one) && one.from !== args.installer);
-    return isOld ? due(`the config of ${node} to name its installer`) : done(`its config names ${args.installer}`);
+    return isOld
+      ? due(`the config of ${node} to specify its installer`)
+      : done(`its config specifies ${args.installer}`);
   },
   action: {
     run: (step, context) =>
@@ -86,10 +89,10 @@ export function planInstallerName(draft: Draft, { name }: NodeSpec): void {
   nameInstaller.add(draft, {
     node: name,
     args: { installer: wanted.installer },
-    because: `its config names ${from}, from which tuppr builds the next image`,
+    because: `its config specifies ${from}, from which tuppr builds the next image`,
     impact: 'live',
     facts: factDigests(draft, seen, ['config', 'schematic']),
-    waitingFor: `the config of ${name} to name its installer`,
+    waitingFor: `the config of ${name} to specify its installer`,
     estimateMs: ESTIMATES_MS.apply,
   });
 }

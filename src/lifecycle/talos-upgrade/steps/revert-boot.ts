@@ -72,14 +72,14 @@ function judge(step: RevertStep, observation: Observation): Judgement {
 function judgeDefault({ args: { keeps } }: RevertStep, node: NodeObservation): Judgement {
   // GRUB has started its default, so the next round only has to compare the image with the file.
   if (keeps === undefined || (hasGrub(node) && otherNextBoot(node) === undefined))
-    return done(`it has rebooted, and runs ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
+    return done(`rebooted into Talos ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
 
   const entries = bootEntriesOf(node);
   if (entries === undefined) return pending(`${node.node} to report its next boot`);
   if (entries.next !== entries.booted) return { kind: 'replan', why: nextBootText(entries) };
   if (entries.booted !== keeps) return { kind: 'replan', why: `it has booted ${entries.booted}` };
 
-  return done(`it runs ${keeps}, and its next boot starts that image too`);
+  return done(`${keeps} is the default image again`);
 }
 
 function admit(step: RevertStep, observation: Observation): Admission {

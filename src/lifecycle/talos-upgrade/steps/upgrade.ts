@@ -170,6 +170,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
   return {
     goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
     isGoalOfSettings: isSame,
+    finished: isSame ? 'booted the new Talos image' : `${verb}d to Talos ${args.talos}`,
     does: args.isInstalled
       ? ['drain', 'reboot into the image that is already installed']
       : ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
@@ -305,7 +306,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
     hint:
       step.args.persistentBoot === true
         ? 'The node boots from the network at every start: its boot server may have given it the old version. Run `ichor serve netboot`, which serves the installed version. Otherwise a step of the upgrade failed, and the console says which.'
-        : `Either a step of the upgrade failed and Talos rebooted the old version, or the new boot entry did not start, or the installer is not the one in the file. The console says which.${menu} Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.`,
+        : `A step of the upgrade may have failed, the new boot entry may not have started, or the installer may differ from the one in the file. The console shows the cause.${menu} Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.`,
   };
 }
 

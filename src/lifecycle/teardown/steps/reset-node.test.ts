@@ -28,7 +28,7 @@ function goneFor(ms: number): Observation {
 }
 
 testJudge(resetNode, ASKED, [
-  ['it is in maintenance mode', seen(maintenance('cp-1')), 'done', 'in maintenance at 10.0.4.101'],
+  ['it is in maintenance mode', seen(maintenance('cp-1')), 'done', 'in maintenance mode at 10.0.4.101'],
   ['it is drained', before, 'pending', 'to be wiped'],
   ['it boots', goneFor(600_000), 'pending', 'to come up in maintenance', { before }],
   ['it came back as it was', seen(secure('cp-1', RUNNING, boot('2'))), 'failed', 'was not wiped'],
@@ -36,7 +36,7 @@ testJudge(resetNode, ASKED, [
 
 testJudge(resetNode, { ...ASKED, systemDisk: true }, [
   ['nothing is left to boot from', goneFor(600_000), 'done', 'boot only from the network', { before, accepted: 1 }],
-  ['it may never have got the call', goneFor(600_000), 'failed', 'not known whether', { before }],
+  ['it may never have got the call', goneFor(600_000), 'failed', 'cannot tell whether', { before }],
   [
     'its firmware may still be searching for a boot device',
     goneFor(60_000),
@@ -47,9 +47,9 @@ testJudge(resetNode, { ...ASKED, systemDisk: true }, [
 ]);
 
 testJudge(resetNode, { ...ASKED, end: 'off' }, [
-  ['off', goneFor(360_000), 'done', 'nothing answers', { before, accepted: 1 }],
+  ['off', goneFor(360_000), 'done', 'no longer answers', { before, accepted: 1 }],
   ['it may be rebooting', goneFor(1_000), 'pending', 'to stay off', { before, accepted: 1 }],
-  ['silent, and no answer to the call', goneFor(360_000), 'failed', 'not known whether', { before }],
+  ['silent, and no answer to the call', goneFor(360_000), 'failed', 'cannot tell whether', { before }],
   ['it is back with its config', seen(secure('cp-1', RUNNING, boot('2'))), 'failed', 'instead of switching off'],
   ['it is back without its config', seen(maintenance('cp-1')), 'failed', 'instead of switching off'],
 ]);

@@ -141,7 +141,7 @@ function judge(step: ResetStep, observation: Observation, before?: Observation, 
   return {
     kind: 'failed',
     code: 'unreachable',
-    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has been silent since`,
+    message: `Ichor cannot tell whether ${step.node} was wiped. The node did not answer the request, and has been unreachable since`,
     hint: "The machine may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
   };
 }
@@ -157,8 +157,8 @@ function keptPartitions(step: ResetStep, observation: Observation): Judgement | 
   return {
     kind: 'failed',
     code: 'failed',
-    message: `${step.node} has rebooted and still has ${kept.join(', ')} as before: it was not wiped`,
-    hint: 'The call was lost, or a step of the reset failed; its console says which. Run this again.',
+    message: `${step.node} has rebooted and still has ${kept.join(', ')} as before, so it was not wiped`,
+    hint: 'The request was lost, or a step of the reset failed. The console shows which. Run this again.',
   };
 }
 
@@ -175,7 +175,7 @@ function whyNotWiped(step: ResetStep, observation: Observation, accepted: number
   return {
     kind: 'failed',
     code: 'unreachable',
-    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has rebooted since`,
+    message: `Ichor cannot tell whether ${step.node} was wiped. The node did not answer the request, and has rebooted since`,
     hint: 'The data may still be on the node. Run this again to be sure.',
   };
 }
@@ -187,20 +187,20 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   if (end === 'off') return judgeOff(step, observation, before);
 
   const node = nodeIn(observation, step.node);
-  if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
+  if (node?.reached.kind === 'maintenance') return done(`wiped, now in maintenance mode at ${node.reached.address}`);
   if (node?.reached.kind === 'secure') return judgeSecure(step, node);
   if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk && step.args.mustAnswer !== true)
-    return done('it is wiped, and nothing answers: it can now boot only from the network or a USB drive');
+    return done('wiped (it can now boot only from the network or a USB drive)');
 
   return pending(
-    `${step.node} to come up in maintenance`,
+    `${step.node} to come up in maintenance mode`,
     [
       ...(step.args.systemDisk
         ? [
             'Its disk is empty, so it must boot from a USB drive or the network. If `ichor serve netboot` runs on another computer, restart it with --standalone, and then restart the machine. A node with `power.netboot` needs the server on this computer.',
           ]
         : []),
-      'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',
+      'In maintenance mode the machine may have another address. `ichor discover` lists the machines on the network.',
     ].join(' '),
   );
 }
@@ -213,7 +213,7 @@ function judgeOff(step: ResetStep, observation: Observation, before?: Observatio
     return {
       kind: 'failed',
       code: 'failed',
-      message: `${step.node} has rebooted instead of switching off: Talos does that when a wipe fails`,
+      message: `${step.node} has rebooted instead of switching off, which Talos does when a wipe fails`,
       hint: "The machine may still have its data and the cluster's keys. Its console says what failed. Run this again, or wipe the disks by hand.",
     };
 
@@ -237,7 +237,7 @@ function judgeOnlyMember(step: ResetStep, observation: Observation): Judgement {
   const id = valueOf(node.facts.bootId);
   const etcd = valueOf(node.facts.etcd);
   if (id === undefined || id === step.args.bootId || etcd === undefined) return due(`${step.node} to be wiped`);
-  return etcd.kind === 'none' ? done('it has rebooted, without etcd') : judgeSecure(step, node);
+  return etcd.kind === 'none' ? done('rebooted without etcd data') : judgeSecure(step, node);
 }
 
 function judgeSecure(step: ResetStep, node: NodeObservation): Judgement {
@@ -247,7 +247,7 @@ function judgeSecure(step: ResetStep, node: NodeObservation): Judgement {
   return {
     kind: 'failed',
     code: 'failed',
-    message: `${step.node} has rebooted and still runs its config: it was not wiped`,
-    hint: 'When a step of a reset fails, Talos reboots the node as it was. Its console says why.',
+    message: `${step.node} has rebooted and still runs its config, so it was not wiped`,
+    hint: 'When a step of a reset fails, Talos reboots the node as it was. Its console shows why.',
   };
 }

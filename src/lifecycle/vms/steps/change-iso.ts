@@ -20,7 +20,7 @@ export const ejectIso = defineStep<NodeStep<{ vmid: number; endsInstall?: true }
     const seen = nodeIn(observation, node);
     const machine = seen && valueOf(seen.facts.virtualMachine);
     if (seen === undefined || machine?.kind !== 'there') return pending(`Proxmox to report VM ${args.vmid}`);
-    if (machine.hasInstallIso !== true) return done('its drive is empty');
+    if (machine.hasInstallIso !== true) return done('ISO ejected');
 
     return runsFromDisk(seen)
       ? due(`the drive of VM ${args.vmid} to be empty`)
@@ -44,7 +44,7 @@ export const insertIso = defineStep<NodeStep<VmArguments>>({
   outcome: () => ({ does: ['insert ISO'] }),
   judge: (step, observation) =>
     judgeVm(step, observation, ({ hasEmptyDrive }) =>
-      hasEmptyDrive === true ? due(step.waitingFor) : done('its drive has an ISO'),
+      hasEmptyDrive === true ? due(step.waitingFor) : done('ISO inserted'),
     ),
   action: { run: ({ node, args }, context) => machinesOf(context).insertIso(specOf(context, node), args, context) },
 });

@@ -40,7 +40,7 @@ export const adoptVm = defineStep<NodeStep<VmArguments>>({
     const machine = seen && valueOf(seen.facts.virtualMachine);
     if (machine == null) return pending(`Proxmox to report VM ${args.vmid}`);
     const isAdopted = machine.kind === 'there' && machine.isOurs && machine.isCopy !== true;
-    return isAdopted ? done("its description has Ichor's mark") : due(`VM ${args.vmid} to get Ichor's mark`);
+    return isAdopted ? done('VM adopted') : due(`VM ${args.vmid} to get Ichor's mark`);
   },
   action: { run: ({ node, args }, context) => machinesOf(context).adopt(specOf(context, node), args, context) },
 });
@@ -74,7 +74,7 @@ export const changeVmNetwork = defineStep<DisruptiveStep>({
   ...disruptive,
   kind: 'change-vm-network',
   traits: () => ({ isRoutine: true, outage: 'interrupt' }),
-  describe: ({ node, args }) => `change the network card of ${node} on trial: ${args.changes.join(', ')}`,
+  describe: ({ node, args }) => `change the network card of ${node} and test it: ${args.changes.join(', ')}`,
   outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {

@@ -76,7 +76,7 @@ export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
       observation,
       () => (accepted > 0 ? done('all checks passed') : due('the checks on Proxmox')),
       // An earlier run's Proxmox task may have deleted the VM meanwhile.
-      step.args.purpose === 'delete' ? done('it is deleted') : undefined,
+      step.args.purpose === 'delete' ? done('VM deleted') : undefined,
     ),
   action: {
     run: ({ node, args }, context) => machinesOf(context).prepare(specOf(context, node), args.purpose, context),
@@ -91,7 +91,7 @@ export const stopVm = defineStep<VmStep>({
   outcome: ({ args }) => ({ does: ['stop VM'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>
     judgeVm(step, observation, ({ isRunning }) =>
-      isRunning ? due(`VM ${step.args.vmid} to stop`) : done('its VM is off'),
+      isRunning ? due(`VM ${step.args.vmid} to stop`) : done('VM stopped'),
     ),
   action: { run: ({ node, args }, context) => machinesOf(context).stop(specOf(context, node), args, context) },
 });
@@ -133,7 +133,7 @@ export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { syste
       if (isOld) return due(`VM ${vmid} to get a new system disk`);
 
       const system = disks.find(({ role }) => role === 'system');
-      return isRunning ? done(`it runs with the new disk ${system?.volume}`) : due(`VM ${vmid} to start`);
+      return isRunning ? done(`VM started with the new disk ${system?.volume}`) : due(`VM ${vmid} to start`);
     }),
   action: {
     run: ({ node, args }, context) => machinesOf(context).replaceSystemDisk(specOf(context, node), args, context),

@@ -54,7 +54,7 @@ export function planFirstBackups(draft: Draft): readonly Finding[] {
       backUpNow.add(draft, {
         node,
         args: { isAwaited: former !== undefined },
-        because: 'the repository has no backup of the present files',
+        because: 'the repository has no backup of the current files',
         waitsFor: own.map(({ id }) => id),
         waitingFor: `the backup of the PVCs on ${node}`,
         estimateMs: former === undefined ? 1_000 : 60_000,
@@ -71,7 +71,7 @@ export function planFirstBackups(draft: Draft): readonly Finding[] {
     {
       ...byRule('volume-backups-move'),
       message: `the PVCs are now backed up to ${placeText(wanted, s3?.endpoint)}, and their earlier backups stay in ${placeText(former.path, former.endpoint)}`,
-      hint: 'Ichor reads only the new place. To keep the earlier backups in reach, copy that folder there before this run. restic alone also reads them where they are, with the same password (docs/guide/volume-restore.md).',
+      hint: 'Ichor reads only the new backup location. To keep using the earlier backups, copy them there before this run. restic can also read them where they are, with the same password (docs/guide/volume-restore.md).',
     },
   ];
 }

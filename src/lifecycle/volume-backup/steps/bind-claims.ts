@@ -56,7 +56,7 @@ export const replaceClaim = defineStep<ReplaceStep>({
       const deadline = monotonic(context.clock) + DELETION_MS;
       while ((await server.get(address, options))?.metadata.uid === args.uid) {
         if (monotonic(context.clock) > deadline)
-          throw new IchorError('failed', `the PVC ${args.claim} is being deleted, and does not go`, {
+          throw new IchorError('failed', `the PVC ${args.claim} is stuck in Terminating`, {
             hint: `A pod or a finalizer holds it. Once it is gone, repeat the restore, which creates it again.`,
           });
 
@@ -70,7 +70,7 @@ export const replaceClaim = defineStep<ReplaceStep>({
       if (volume !== undefined && volume.spec.persistentVolumeReclaimPolicy !== 'Retain')
         await server.remove(place, volume.metadata.uid, options);
 
-      return { kind: 'accepted', evidence: `${args.claim} is new` };
+      return { kind: 'accepted', evidence: `${args.claim} was recreated` };
     },
   },
 });
@@ -98,7 +98,10 @@ export const bindClaims = defineStep<ClusterStep<{ claims: Texts }>>({
       // The pods stay until all are placed, since their anti-affinity counts only those that exist.
       await removePlacementPods(serverOf(context), args.claims, { signal });
 
-      return { kind: 'accepted', evidence: open.length > 0 ? `no folder for ${open.join(', ')}` : 'all have a folder' };
+      return {
+        kind: 'accepted',
+        evidence: open.length > 0 ? `no directory for ${open.join(', ')}` : 'every PVC has a directory',
+      };
     },
   },
 });

@@ -73,17 +73,18 @@ async function storePassword(backups: VolumeBackups, live: string | undefined, c
 
   if (live === undefined && (await hasBackups()))
     throw new IchorError('failed', `${passwordFile} is missing, and the backups in ${location} need its password`, {
-      hint: `No new password was made. Get the file from Git, or from the folder \`files/\` in a file of \`ichor backup\`. If it is lost for good, nobody can read those backups: delete ${location} from the bucket, and run this again.`,
+      hint: `Ichor did not create a new password. Get the file from Git, or from the \`files/\` directory in an archive from \`ichor backup\`. If it is lost for good, nobody can read those backups. In that case, delete ${location} from the bucket, and run this again.`,
     });
 
   await backups.storePassword(live);
-  context.noteSaved?.({ what: 'password of the volume backups', path: passwordFile });
-  context.report(
-    live === undefined
-      ? `commit ${passwordFile}, and run \`ichor backup\`: without this password, no volume can be restored`
-      : `warning: ${passwordFile} was missing, and was written again from the cluster's Secret`,
-    'notice',
-  );
+
+  const safeguard = `Commit ${passwordFile} and run \`ichor backup\`. You cannot restore a volume without this password.`;
+  context.noteSaved?.({ what: 'password of the volume backups', path: passwordFile, safeguard });
+
+  // A screen gives the instruction at the end of the run. JSON and the journal have it from this event.
+  if (live === undefined) context.report(safeguard, 'detail');
+  else
+    context.report(`warning: ${passwordFile} was missing, so Ichor wrote it again from the cluster's Secret`, 'notice');
 
   return `the password is in ${passwordFile}`;
 }

@@ -84,7 +84,7 @@ export const fetchVolumes = defineStep<FetchStep>({
           });
       }
 
-      return { kind: 'accepted', evidence: 'the backup is fetched and verified' };
+      return { kind: 'accepted', evidence: 'backup downloaded and verified' };
     },
   },
 });
@@ -93,7 +93,7 @@ export const fetchVolumes = defineStep<FetchStep>({
 export const proveStore = defineStep<Step<ClaimArguments>>({
   ...ACTS_ONCE,
   kind: 'prove-store',
-  describe: ({ node }) => `test that the store takes a backup${node === undefined ? '' : ` from ${node}`}`,
+  describe: ({ node }) => `test that the bucket accepts a backup${node === undefined ? '' : ` from ${node}`}`,
   outcome: () => NO_OUTCOME,
   action: {
     async run({ args }, context) {
@@ -102,7 +102,7 @@ export const proveStore = defineStep<Step<ClaimArguments>>({
         if (why !== undefined) throw unsavedError(node, why);
       }
 
-      return { kind: 'accepted', evidence: 'the store takes a backup' };
+      return { kind: 'accepted', evidence: 'the bucket accepts backups' };
     },
   },
 });
@@ -112,7 +112,7 @@ export const awaitJobs = defineStep<ClusterStep<ClaimArguments & { jobs: Texts }
   ...ACTS_ONCE,
   kind: 'await-jobs',
   deadlineMs: 60 * 60_000,
-  describe: ({ args }) => `wait for the end of ${args.jobs.join(', ')}`,
+  describe: ({ args }) => `wait for ${args.jobs.join(', ')} to finish`,
   action: {
     async run({ args }, context) {
       const { signal, holder = 'ichor' } = context;
@@ -123,7 +123,9 @@ export const awaitJobs = defineStep<ClusterStep<ClaimArguments & { jobs: Texts }
       await stopWorkloads(serverOf(context), { by: holder, titles, nodes: [...places.keys()] }, { signal });
 
       const job = uses.find(isJob);
-      return job ? { kind: 'retry', why: `${job.title} to end` } : { kind: 'accepted', evidence: 'no Job runs' };
+      return job
+        ? { kind: 'retry', why: `${job.title} to finish` }
+        : { kind: 'accepted', evidence: 'no Job is running' };
     },
   },
 });
@@ -136,7 +138,7 @@ export const stopUsers = defineStep<ClusterStep<ClaimArguments & { workloads: Te
   outcome: ({ args }) =>
     args.workloads.length === 0
       ? NO_OUTCOME
-      : { does: [`stop ${args.workloads.join(', ')} while the files are replaced, with GitOps paused`] },
+      : { does: [`pause GitOps and stop ${args.workloads.join(', ')} during the restore`] },
   action: {
     async run({ args }, context) {
       const { signal, holder = 'ichor' } = context;
@@ -152,7 +154,7 @@ export const stopUsers = defineStep<ClusterStep<ClaimArguments & { workloads: Te
       await stopWorkloads(server, { by: holder, titles: stoppableTitles(uses), nodes }, { signal });
 
       const users = await listClaimUsers(server, claims, { signal });
-      if (users.length === 0) return { kind: 'accepted', evidence: 'no pod uses the PVCs' };
+      if (users.length === 0) return { kind: 'accepted', evidence: 'the pods that use the PVCs have stopped' };
 
       // A killed run may have left one.
       if (users.some(isPlacementPod)) await removePlacementPods(server, claims, { signal });
@@ -161,7 +163,7 @@ export const stopUsers = defineStep<ClusterStep<ClaimArguments & { workloads: Te
   },
 });
 
-export const IN_USE = 'in use by what Ichor cannot stop';
+export const IN_USE = 'in use by a pod that Ichor cannot stop';
 
 function inUseError({ why, hint }: UseObstacle): IchorError {
   return new IchorError('refused', `a PVC is ${IN_USE}: ${why}`, { hint: `${UNCHANGED} ${hint}` });
@@ -170,7 +172,7 @@ function inUseError({ why, hint }: UseObstacle): IchorError {
 export const saveReplaced = defineStep<Step<ClaimArguments>>({
   ...ACTS_ONCE,
   kind: 'save-replaced-files',
-  describe: ({ node, args }) => `back up the present files of ${claimsText(args, node)}`,
+  describe: ({ node, args }) => `back up the current files of ${claimsText(args, node)}`,
   outcome: () => ({ does: [], before: 'a backup of the files that are replaced' }),
   action: {
     async run({ args }, context) {
@@ -181,13 +183,13 @@ export const saveReplaced = defineStep<Step<ClaimArguments>>({
         if (why !== undefined) throw unsavedError(node, why);
       }
 
-      return { kind: 'accepted', evidence: 'the present files are backed up' };
+      return { kind: 'accepted', evidence: 'backed up the current files' };
     },
   },
 });
 
 function unsavedError(node: string, why: string): IchorError {
-  return new IchorError('failed', `the present files on ${node} could not be backed up: ${why}`, {
+  return new IchorError('failed', `the current files on ${node} could not be backed up: ${why}`, {
     hint: `${UNCHANGED} Fix the cause, and run this again. To replace them without a backup, add ${confirmText([skipSaveToken(node)])}.`,
   });
 }
@@ -209,7 +211,7 @@ export const swapVolumes = defineStep<SwapStep>({
         if (user !== undefined)
           throw inUseError({
             why: `the pod ${podName(user)} has started meanwhile`,
-            hint: 'Stop what starts it, and keep the PVC. Then run this again.',
+            hint: 'Stop the controller that starts it, but keep the PVC. Then run this again.',
           });
 
         const items = places.map(
@@ -218,7 +220,7 @@ export const swapVolumes = defineStep<SwapStep>({
         const why = await runVolumeTask({ node, task: 'swap', items }, context);
         if (why !== undefined)
           throw new IchorError('failed', `the restored files could not be put in place on ${node}: ${why}`, {
-            hint: 'Each PVC has either all its former files, or all the restored ones. Run this again.',
+            hint: 'Each PVC has either all its previous files, or all the restored ones. Run this again.',
           });
       }
 

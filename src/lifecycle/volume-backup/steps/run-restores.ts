@@ -14,7 +14,7 @@ export const holdWorkloads = defineStep<ClusterStep<{ workloads: Texts }>>({
   kind: 'hold-workloads',
   deadlineMs: 5 * 60_000,
   traits: () => ({ holdsWorkloads: true }),
-  describe: ({ args }) => `stop ${args.workloads.join(', ')} until the restore, with GitOps paused`,
+  describe: ({ args }) => `pause GitOps and stop ${args.workloads.join(', ')} until the restore`,
   action: {
     async run({ args }, context) {
       const { signal, holder = 'ichor' } = context;
@@ -46,7 +46,7 @@ export const recordRestores = defineStep<ClusterStep<RestoreArguments>>({
       if ((await readVolumeLosses(server, options)) === undefined)
         await writeVolumeLosses(server, { due: restoresOf(step), accepted: [] }, options);
 
-      return { kind: 'accepted', evidence: 'any computer can finish the restore' };
+      return { kind: 'accepted', evidence: 'recorded the pending restore' };
     },
   },
 });

@@ -29,6 +29,8 @@ type VolumesStep = NodeStep<
     adds?: Texts;
     /** The documents that get `grow`, because their volumes are smaller than their size. */
     grows?: Texts;
+    /** The documents of existing volumes whose encryption keys change. */
+    rekeys?: Texts;
   } & ReplacementArguments &
     MountArguments
 >;
@@ -86,13 +88,17 @@ async function send(step: VolumesStep, context: StepContext, node: OpenNode): Pr
   await sendVolumeDocuments(node, context, documentsOf(step));
 }
 
-function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
+function outcome({ args: { volumes, removed = [], rekeys = [] } }: VolumesStep): Outcome {
   const nameOf = (document: string): string => `volume ${nameOfDocument({ document })}`;
   const set = volumes.filter((document) => !removed.includes(document));
-  const phraseOf = (document: string): string => `configure ${nameOf(document)}`;
+  const phraseOf = (document: string): string =>
+    rekeys.includes(document)
+      ? `change the encryption keys of ${nameOf(document)} (takes effect at the next reboot)`
+      : `configure ${nameOf(document)}`;
 
   return {
     goal: 'configure volumes',
+    finished: `config updated for ${volumes.map(nameOf).join(', ')}`,
     does: [
       ...set.map(phraseOf),
       ...(removed.length === 0 ? [] : [`remove ${removed.map(nameOf).join(', ')} and keep the data`]),

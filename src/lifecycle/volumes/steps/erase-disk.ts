@@ -124,7 +124,7 @@ async function wipe(step: EraseStep, context: StepContext, node: OpenNode): Prom
   } catch (cause) {
     if (!isTalosError(cause, 'precondition-failed')) throw cause;
     throw new IchorError('refused', `Talos does not erase ${disk.devPath} of ${node.name}: ${cause.message}`, {
-      hint: `No data was lost. Something uses the disk, such as a pod, a Ceph OSD or a ZFS pool: check that you mean this disk. If its data may go, stop that user, or erase it during a reboot with \`ichor reset ${shellWord(node.name)} ${shellWord(disk.devPath)}\`.`,
+      hint: `No data was lost. Something uses the disk, such as a pod, a Ceph OSD or a ZFS pool. Check that this is the right disk. If you do not need its data, stop whatever uses it, or erase the disk during a reboot with \`ichor reset ${shellWord(node.name)} ${shellWord(disk.devPath)}\`.`,
       cause,
     });
   }

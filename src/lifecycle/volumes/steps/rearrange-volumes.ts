@@ -74,7 +74,7 @@ function judgeDropped(step: DropStep, observation: Observation): Judgement {
   const left = oldVolumes(step, volumes.value).map(({ id }) => id);
 
   return left.length === 0
-    ? done(`${joinWithAnd(step.args.volumes)} are gone, and their space is free`)
+    ? done(`${joinWithAnd(step.args.volumes)} were deleted`)
     : due(`${joinWithAnd(left)} on ${step.node} to be gone`, IN_USE);
 }
 

@@ -45,7 +45,7 @@ testJudge(remakeVolume, ARGS, [
 ]);
 
 testJudge(remakeVolume, { ...ARGS, isLeft: true }, [
-  ['a volume without a document is gone', seen(secure('cp-1', SAME, volumes())), 'done', 'is gone'],
+  ['a volume without a document is gone', seen(secure('cp-1', SAME, volumes())), 'done', 'was deleted'],
   ['it is still there', seen(secure('cp-1', SAME, OLD)), 'pending', 'to be gone'],
 ]);
 

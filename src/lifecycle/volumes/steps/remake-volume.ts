@@ -164,7 +164,7 @@ function judgeRecreated(step: RemakeStep, node: NodeObservation | undefined): Ju
   const volume = volumes.value.find(({ id }) => id === step.args.volume);
   if (step.args.isLeft === true)
     return volume === undefined
-      ? done(`${step.args.volume} is gone, and its space is free`)
+      ? done(`${step.args.volume} was deleted`)
       : due(`the partition of ${step.args.volume} on ${step.node} to be gone`, IN_USE);
 
   const isDeclared = !differsIn(config.value, documentsOf(step));
@@ -197,7 +197,7 @@ function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waiting
   const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
   if (volume?.phase !== 'ready' || !mustBeErased(volume, step)) return pending(waitingFor);
 
-  const message = `${node} has rebooted and still has ${volume.id} as before: it was not wiped`;
+  const message = `${node} has rebooted and still has ${volume.id} as before, so it was not wiped`;
   return {
     kind: 'failed',
     code: 'failed',

@@ -21,9 +21,15 @@ export const volumeReady = defineStep<VolumeStep>({
   reads: ['volumes'],
   deadlineMs: 5 * 60_000,
   traits: ({ args }) => ({ verifiesConfig: true, fillsAnew: args.isNew ? args.volume : undefined }),
-  outcome({ args: { volume, document, formats, diskModel } }) {
-    if (formats === undefined) return {};
-    const phrase = `format ${formats} for volume ${volumeNameOf(volume)}`;
+  outcome({ args: { volume, document, formats, diskModel, joinsInstall } }) {
+    const name = `volume ${volumeNameOf(volume)}`;
+    if (formats === undefined && joinsInstall === undefined) return {};
+
+    const phrase =
+      formats === undefined
+        ? `create ${joinsInstall === 'encrypted' ? 'encrypted ' : ''}${name}`
+        : `format ${formats} for ${name}`;
+
     return { does: [phrase], documents: { [phrase]: document }, detail: diskModel };
   },
   describe: ({ node, args: { volume, formats } }) =>
@@ -86,7 +92,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
   if (other !== undefined)
     return failed(
       `${volume.id} on ${step.node} is ready, but not as declared: ${other.reasons.join('; ')}`,
-      'The volume would have to be recreated, which loses its data; `ichor plan` shows how.',
+      'The volume would have to be recreated, which loses its data. `ichor plan` shows how.',
     );
 
   if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
@@ -105,9 +111,9 @@ function isPermanentVolumeError(error: string): boolean {
 
 function remedyOf(error: string): string | undefined {
   if (error.includes('no disks matched selector'))
-    return 'The disk selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
+    return 'The disk selector matches no disk of this machine. `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
   if (error.includes('not enough space') || error.includes('wrong format'))
-    return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. If other data is in the way, `ichor plan` names it and offers to erase it.';
+    return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. If other data is in the way, `ichor plan` shows it and offers to erase it.';
   if (error.includes('type mismatch') || error.includes('no encryption config'))
     return 'A partition of that name already exists. Restore the previous settings of the volume, or confirm that it is recreated.';
 

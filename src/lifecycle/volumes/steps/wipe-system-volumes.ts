@@ -36,7 +36,7 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
 
     return isOnOtherDisk(seen, args.volumes)
       ? due(`${node} to drop the partitions`)
-      : done('these volumes are gone from the other disks');
+      : done('erased the volumes on the other disks');
   },
   action: {
     run: onNode(

@@ -25,7 +25,7 @@ test.for<[string, object, unknown, string, string?]>([
   ['a patch', { patches: [{ machine: { install: { disk: '/dev/sda' } } }] }, undefined, '/dev/sda'],
   ['a size with two disks', installOn({ size: '>= 200GB' }), { serial: 'S-nvme0n1' }, '/dev/nvme0n1'],
   ['a model that the machine lacks', installOn({ model: 'none' }), { model: null, serial: 'S-sdb' }, '/dev/sdb'],
-  ['the name of the boot medium', installOn('/dev/sdz'), { serial: 'S-sdb' }, '/dev/sdb'],
+  ['the name of the boot media', installOn('/dev/sdz'), { serial: 'S-sdb' }, '/dev/sdb'],
   ['only a data disk', dataOn('/dev/sdb'), { serial: 'S-nvme0n1' }, '/dev/nvme0n1'],
 ])('a class with %s', async ([, store, written, device, talos]) => {
   const { ichor, file } = await siteWith(store, talos);

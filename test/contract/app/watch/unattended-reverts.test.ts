@@ -42,11 +42,11 @@ test('the alert names the cause before the revert ends, and does not advise to s
   node.commit(KEY, BREAKING);
   const since = node.clock.now();
 
-  const log = await node.watchUntil(/apply-failed.*taken back on node-0/);
+  const log = await node.watchUntil(/apply-failed.*reverted on node-0/);
 
   const alert = log.split('\n').find((line) => /alert-firing.*ApplyFailed/.test(line)) ?? '';
   expect(alert).toMatch(/failed to parse quantity/);
-  expect(log.indexOf(alert)).toBeLessThan(log.indexOf('has its former config'));
+  expect(log.indexOf(alert)).toBeLessThan(log.indexOf('has its previous config'));
   expect(log).not.toMatch(/To retry|ichor apply --file/);
   expect(node.receiver.requests[0]?.body).toContain('ApplyFailed');
   expect(node.config()).not.toContain('512MB');
@@ -56,7 +56,7 @@ test('the alert names the cause before the revert ends, and does not advise to s
 test('a later commit is applied without the held edit, which goes out once its value changes', async () => {
   const node = await watchedNode();
   node.commit(KEY, BREAKING);
-  await node.watchUntil(/apply-failed.*taken back/);
+  await node.watchUntil(/apply-failed.*reverted/);
 
   node.commit(KEY, BREAKING, UNRELATED);
   const log = await node.watchUntil(/apply-held.*an edit that failed before/);
@@ -92,7 +92,9 @@ test('what permits an upgrade of the only node permits its rollback, and the ima
   const node = await watchedNode();
   const calls = (method: string): number => node.simulation('home').faults.calls.get(`node-0 ${method}`) ?? 0;
   node.commit(`${upgradeLimits('onFailure: revert')}\n${HANGS}`);
-  expect(await node.watchUntil(/apply-(held|failed).*(taken back|way back|is held)/)).toContain('taken back on node-0');
+  expect(await node.watchUntil(/apply-(held|failed).*(reverted|revert failed|is held)/)).toContain(
+    'reverted on node-0',
+  );
 
   node.commit(`${upgradeLimits('onFailure: revert')}\n${HANGS}`, UNRELATED);
   await node.watchUntil(/apply-held/);
@@ -137,7 +139,7 @@ test.each([BREAKING_EDITS.auditFormat, BREAKING_EDITS.dnsAddress])(
   async ({ patch, mark }) => {
     const { node, log } = await withSecondCommit(KEY, patch, /apply-held/);
 
-    expect(log).toMatch(/taken back on node-0[^]*apply-held/);
+    expect(log).toMatch(/reverted on node-0[^]*apply-held/);
     expect(node.config()).not.toContain(mark.replace(':', ''));
     expect(node.config()).toContain('vm.max_map_count');
   },
@@ -148,7 +150,7 @@ test('a second commit follows a sound edit, and nothing is taken back', async ()
   const { node, log } = await withSecondCommit(KEY, CORRECTED, /apply-applied/);
 
   expect(log).toContain('apply-applied');
-  expect(log).not.toMatch(/take back|apply-failed/);
+  expect(log).not.toMatch(/revert|apply-failed/);
   expect(node.config()).toMatch(/512Mi[^]*vm.max_map_count|vm.max_map_count[^]*512Mi/);
 }, 600_000);
 
@@ -162,7 +164,7 @@ test('after a failed pod test, a cluster that matches the file is not called app
 test('a harmless setting of the same commit is not held, and its next value does not release the crash', async () => {
   const node = await watchedNode();
   node.commit(KEY, BREAKING, SYSCTL);
-  await node.watchUntil(/apply-failed.*taken back/);
+  await node.watchUntil(/apply-failed.*reverted/);
 
   node.commit(KEY, BREAKING, { machine: { sysctls: { 'vm.max_map_count': '524288' } } });
 

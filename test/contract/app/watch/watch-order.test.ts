@@ -32,7 +32,7 @@ test('production gets a change only when staging has it and is healthy', async (
 
   expect(events().slice(-3)).toEqual(['staging apply-applied', 'production apply-running', 'production apply-applied']);
   for (const [flags, words] of [
-    ['--apply --order stage', '--order names stage, which is not a watched cluster'],
+    ['--apply --order stage', '--order lists stage, which is not a watched cluster'],
     ['--order staging', '--order has no effect without --apply'],
     ['--allow-exec', '--allow-exec has no effect without --git'],
   ])

@@ -207,7 +207,7 @@ test.each([
 ])('%s is a difference that takes a new install', async (_, text) => {
   const { plan } = await (await edited(text)).plan();
 
-  expect(plan.differences.at(-1)).toMatchObject({ why: expect.stringContaining('only a reinstall applies it') });
+  expect(plan.differences.at(-1)).toMatchObject({ why: expect.stringContaining('the change needs a reinstall') });
 });
 
 test('a volume that somebody has made on a node stays, also when another one is added', async () => {

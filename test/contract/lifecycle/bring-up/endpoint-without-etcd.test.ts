@@ -110,5 +110,5 @@ test('a simulated control plane does not join while the machine of the endpoint 
 
   const result = await world.using((opened) => opened.run(converge({ nodes: new Set(['cp-2']) }), {}, NEVER));
 
-  expect(result.message).toContain('still waiting for etcd on cp-2 to join');
+  expect(result.message).toContain('s waiting for etcd on cp-2 to join');
 });

@@ -159,7 +159,7 @@ describe('Talos 1.12 answers nobody from its config to its first boot from disk'
 
     const result = await world.apply();
 
-    expect(result).toMatchObject({ exit: 5, hint: expect.stringContaining('take the medium out') });
+    expect(result).toMatchObject({ exit: 5, hint: expect.stringContaining('remove the boot media') });
     expect(sentTo(world)).toBe(1);
   });
 });

@@ -44,7 +44,7 @@ test('every command refuses machines that wait in a medium which cannot install 
 
     expect(said, command).toContain('waits in Talos v1.12.11, which refuses its config for v1.14.7');
     expect(said, command).toContain('Boot it from Talos 1.13 or later');
-    expect(said, command).not.toMatch(/Nothing to do\.|only to install|A new cluster/);
+    expect(said, command).not.toMatch(/Nothing to do\.|run the installer from|A new cluster/);
   }
 
   expect(simulation.inspect().map(({ stage }) => stage)).toEqual(['maintenance', 'maintenance']);
@@ -63,10 +63,10 @@ test.each([
     ['reset w system-disk', 'w'],
   ])
     expect(await ichor(`${command} --dry-run`, 2), command).toContain(
-      `the boot medium of ${nodes} must have Talos ${oldest} or later`,
+      `the boot media of ${nodes} must have Talos ${oldest} or later`,
     );
 
-  expect(await ichor('rebuild --node w --dry-run', 2)).not.toContain('boot medium');
+  expect(await ichor('rebuild --node w --dry-run', 2)).not.toContain('boot media');
 });
 
 test('a declared medium that is too old is named by its key, with one target', async () => {
@@ -79,7 +79,7 @@ test('a declared medium that is too old is named by its key, with one target', a
   ] as const) {
     const said = await ichor(command, exit);
 
-    expect(said, command).toContain('w cannot be installed from its drive with Talos v1.12.1');
+    expect(said, command).toContain('w cannot be installed from its USB drive with Talos v1.12.1');
     expect(said, command).toContain('`boot.media.talos`');
     expect(said, command).not.toMatch(/waits in|Recreate the boot media/);
   }

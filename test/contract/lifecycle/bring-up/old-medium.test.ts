@@ -104,8 +104,8 @@ describe('a medium of Talos 1.13', () => {
 
   test.each([
     ['cp-2', 'never', undefined],
-    ['cp-2', 'at the install', /the boot medium has/],
-    ['w', 'at the install', /the boot medium has/],
+    ['cp-2', 'at the install', /the boot media has/],
+    ['w', 'at the install', /the boot media has/],
   ])('brings %s back after a wipe, interrupted %s', async (node, _, point) => {
     const stop = new AbortController();
     const confirmed = [`erase:${node}/sda`, `erase:${node}/nvme0n1`];
@@ -205,7 +205,7 @@ describe('a medium of Talos 1.12', () => {
     const { plan } = await previewed('boot: { primary: pxe, backup: usb }');
 
     expect(plan?.findings.filter(({ rule }) => rule === 'boot-media-too-old')).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('its drive with Talos v1.12.11') },
+      { severity: 'warning', message: expect.stringContaining('its USB drive with Talos v1.12.11') },
     ]);
   });
 });
@@ -222,6 +222,6 @@ test.each([
   const { plan } = await (await operatorWorld(file(boot, 'talos: v1.14.7'), { inside: before })).plan();
 
   expect(plan.findings.filter(({ rule }) => rule === 'boot-media-outdated')).toMatchObject([
-    { severity, message: 'the upgrade outdates the USB drive of w' },
+    { severity, message: 'after the upgrade, you need to update the USB drive of w' },
   ]);
 });

@@ -71,7 +71,7 @@ test('the next run leaves the node out because of an error, and a reboot brings 
   const after = await world('[]', { inside: before, confirmed: ['reboot:w-1'] });
   const result = await after.apply();
 
-  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the file says 10.0.4.112') });
+  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the file specifies 10.0.4.112') });
   expect(booted).toContain('GODEBUG');
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');

@@ -92,7 +92,7 @@ describe('beside a sync of manifests', { timeout: 300_000 }, () => {
 });
 
 describe('after a run that was killed', { timeout: 300_000 }, () => {
-  const FAILED_ONCE = /^step-progress probe-pods\/first .*The test is repeated/;
+  const FAILED_ONCE = /^step-progress probe-pods\/first .*Ichor repeats the test/;
   const SENT = /^step-done change-config\/cp-1/;
 
   async function killedAt(text: string, moment: RegExp) {
@@ -170,6 +170,6 @@ test('a revert names the new node that got the edit with its first config', asyn
   const text = `${more}patches: ${JSON.stringify([dnsAddress.patch])}\n`;
   const { exit, message, hint } = await (await operatorWorld({ text }, { inside })).apply();
 
-  expect([exit, hint]).toEqual([3, expect.stringContaining('w-2 got the edited config')]);
+  expect([exit, hint]).toEqual([3, expect.stringContaining('Ichor installed w-2 with the edited config')]);
   expect(`${message} ${hint}`).not.toMatch(/No node has the change|probably not the cause/);
 });

@@ -298,8 +298,8 @@ test('the command line prints the warning in full, and does not count it again',
   for (const command of ['apply --yes', 'plan', 'apply --dry-run']) {
     const shown = await ichor(command, 4);
 
-    expect(shown).toMatch(/CoreDNS is switched off.* hint: Leave CoreDNS on.* This stops the run/);
-    expect(shown).toContain('Nothing is planned, because the run would stop');
+    expect(shown).toMatch(/CoreDNS is switched off.* Leave CoreDNS on.* To run it anyway/);
+    expect(shown).toMatch(/error: [^[]*CoreDNS is switched off/);
     expect(shown).not.toContain('`ichor check` shows');
   }
 

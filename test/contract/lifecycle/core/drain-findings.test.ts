@@ -67,7 +67,7 @@ function putVolume(name: string, key: string, source: object): Promise<unknown> 
   return put('persistentvolumes', { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec });
 }
 
-const MAYBE = 'w-1: the data of these claims is on one of its disks, and may be wiped: default/lvm';
+const MAYBE = 'w-1: the data of these PVCs is on one of its disks, and may be wiped: default/lvm';
 
 test.each([
   ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
@@ -89,7 +89,7 @@ test.each([
   [
     'db',
     [
-      'w-1: the data of these claims is wiped: default/block at /dev/disk/by-partlabel/u-db; default/db at /var/mnt/db',
+      'w-1: the data of these PVCs is wiped: default/block at /dev/disk/by-partlabel/u-db; default/db at /var/mnt/db',
       MAYBE,
       'w-1: these Longhorn volumes lose their last complete replica: data',
     ],

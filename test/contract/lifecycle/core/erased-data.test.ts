@@ -49,12 +49,12 @@ test.each([
   expect(await losses(world, operation)).toMatchObject([
     {
       message:
-        'cp-1: the data in these folders is wiped: /var/lib/db (of kube-system/db); /var/loose (of kube-system/db)',
+        'cp-1: the data in these directories is wiped: /var/lib/db (of kube-system/db); /var/loose (of kube-system/db)',
       hint: expect.stringContaining('ichor talosctl cp-1 -- copy /var/lib/db - > cp-1-var-lib-db.tar.gz'),
     },
     {
-      message: 'cp-1: the data of these claims is wiped: kube-system/pinned at /opt/pinned (of kube-system/db)',
-      hint: expect.stringMatching(/first-volume\.md puts it back[^]*copy \/opt\/pinned -/),
+      message: 'cp-1: the data of these PVCs is wiped: kube-system/pinned at /opt/pinned (of kube-system/db)',
+      hint: expect.stringMatching(/first-volume\.md shows how to put it back[^]*copy \/opt\/pinned -/),
     },
   ]);
 });
@@ -65,7 +65,7 @@ test("without any control plane, the plan lists the node's folders", async () =>
   for (const name of ['cp-1', 'cp-2', 'cp-3']) world.simulation.fault(name, { kind: 'dead' });
 
   expect(await losses(world, reset('w-1'))).toMatchObject([
-    { message: 'w-1: these folders are wiped, and may hold the data of pods: /var/lib/db' },
+    { message: 'w-1: these directories are wiped, and may hold the data of pods: /var/lib/db' },
   ]);
 });
 

@@ -32,7 +32,7 @@ test('a stopped kubelet is in the plan, and ends both the wait for its node and 
   for (const words of ['plan', 'reboot cp-1 --dry-run'])
     expect((await world.lab.ichor(words, 2)).text).toMatch(/the run will fail[^]*`ichor reboot cp-2`/);
   for (const words of ['apply --yes', 'reboot cp-1 --yes'])
-    expect(await failsSoon(world, words)).toContain('Waiting does not help. Run `ichor reboot cp-2`.');
+    expect(await failsSoon(world, words)).toContain('Waiting will not help. Run `ichor reboot cp-2`.');
 });
 
 test('two stopped kubelets do not block the reboots that cure them', async () => {
@@ -49,7 +49,7 @@ test('a refused setting ends a reboot, whose cordon is undone, but not the run t
   const world = await open();
   await setMaxPods(world, 'cp-2', 'many');
 
-  expect(await failsSoon(world, 'reboot cp-2 --yes', 600_000)).toMatch(/Waiting does not help[^]*ichor apply --prune/);
+  expect(await failsSoon(world, 'reboot cp-2 --yes', 600_000)).toMatch(/Waiting will not help[^]*ichor apply --prune/);
   expect(await world.witness.get('/api/v1/nodes/cp-2')).not.toMatchObject({ spec: { unschedulable: true } });
 
   expect((await world.lab.ichor('apply --prune --yes')).text).not.toContain('the run will fail');
@@ -64,7 +64,7 @@ test('a Talos upgrade ends when the kubelet refuses a setting after the boot', a
   await setMaxPods(world, 'cp-2', 'many');
 
   const { code, text } = await run.ended;
-  expect(text).toMatch(/upgrade cp-2[^]*Waiting does not help/);
+  expect(text).toMatch(/upgrade cp-2[^]*Waiting will not help/);
   expect(code).toBe(3);
 });
 

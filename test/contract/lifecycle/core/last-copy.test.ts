@@ -92,7 +92,7 @@ describe.each([
 
     const waived = await open({ snapshots: FULL_DISK, confirmed: ['skip:backup/cp-1'] });
     expect(await runUntilErased(waived, operation)).toMatchObject({ isErased: true });
-    expect(JSON.stringify(waived.events)).toContain('no backup could be taken');
+    expect(JSON.stringify(waived.events)).toContain('continuing without a backup');
   });
 });
 

@@ -61,7 +61,9 @@ test('the plan of a bring-up shows each version and its origin', async () => {
     ),
     'from the cluster file: cache 2.0.1',
   ]);
-  expect(shownCharts(withoutGit, await withoutGit.plan())).toEqual([expect.stringMatching(/^from the folder \.\/: /)]);
+  expect(shownCharts(withoutGit, await withoutGit.plan())).toEqual([
+    expect.stringMatching(/^from the directory \.\/: /),
+  ]);
 });
 
 test('the plan of a bring-up says what the namespaces and the sync are for', async () => {
@@ -167,7 +169,9 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
     await synced(server.commit({ 'apps/web.yaml': 'replicas: 2' }));
     await upgraded('1.20.5', {});
 
-    expect(await verdict()).toEqual([expect.stringMatching(/^the checkout \.\/ lacks commit .* no item of its chain/)]);
+    expect(await verdict()).toEqual([
+      expect.stringMatching(/^the checkout \.\/ lacks commit .* Ichor found no difference between its bootstrap chain/),
+    ]);
   });
 
   test('an empty plan and its run say that the clone is behind, unless it cannot be compared', async () => {
@@ -196,7 +200,7 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
     const keys = `${KEYS}accept: [{ rule: bootstrap-fails, reason: a test }]`;
     const { plan } = await dryRun(await inClone(laptop, { inside, ...options }, keys));
 
-    expect(message).toMatch(/from what runs: not all of it could be compared \(the disk does not answer\)$/);
+    expect(message).toMatch(/from the cluster: not all of it could be compared \(the disk does not answer\)$/);
     expect(plan.consents).toContainEqual(
       expect.objectContaining({ need: 'required', loss: expect.stringContaining('from an outdated checkout') }),
     );
@@ -243,7 +247,7 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
   test('a shallow clone and a cluster without its API only get a warning', async () => {
     expect(await verdict(shallow)).toEqual([expect.stringMatching(/^Ichor cannot tell .*: the clone is shallow$/)]);
     expect(await verdict(laptop, { isWithoutKubernetes: true })).toEqual([
-      expect.stringMatching(/^Ichor cannot tell .*: the cluster cannot say/),
+      expect.stringMatching(/^Ichor cannot tell .*: the cluster does not report/),
     ]);
   });
 

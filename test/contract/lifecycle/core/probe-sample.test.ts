@@ -30,7 +30,7 @@ test('an edit that breaks the workers still stops at the first', async () => {
 
   const { exit, message } = await world.apply();
 
-  expect([exit, message]).toEqual([3, expect.stringMatching(/The change was taken back on w-\d+$/)]);
+  expect([exit, message]).toEqual([3, expect.stringMatching(/The change was reverted on w-\d+$/)]);
 });
 
 test('a path that the baseline did not test is not judged', () => {

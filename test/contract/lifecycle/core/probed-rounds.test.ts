@@ -51,7 +51,7 @@ test('a change that breaks the canary reaches no other node, in later runs eithe
 
   expect(await run.apply()).toMatchObject(BROKE);
   expect(await run.apply()).toMatchObject(BROKE);
-  expect(JSON.stringify(run.events)).toContain('an earlier run tested this before it began its change');
+  expect(JSON.stringify(run.events)).toContain('the test that an earlier run made before its change');
   expect(await activeText(run, 'w-1')).toContain('10.96.0.53');
 
   const stillWrong = await next(run, `${BASE}${CANARY}${WRONG_DNS.replace('.53', '.54')}`);

@@ -62,7 +62,7 @@ test.each<[string, Case]>([
     {
       text: `${BASE}${LABEL}patches: [{ machine: { env: { GODEBUG: x } } }]`,
       confirmed: ['reboot:cp-1'],
-      says: 'etcd has 2 voters',
+      says: 'of its 2 members for quorum',
     },
   ],
   [
@@ -79,7 +79,7 @@ test.each<[string, Case]>([
   ],
   [
     'values of the CNI that name a missing link',
-    { text: BASE.replace('cilium', '{ cilium: { values: { devices: [wg7] } } }'), says: '`devices` names wg7' },
+    { text: BASE.replace('cilium', '{ cilium: { values: { devices: [wg7] } } }'), says: '`devices` lists wg7' },
   ],
 ])('%s', async (_, { text, says, confirmed = [], nodes, prepare }) => {
   const world = await edited(text, { confirmed }, running);

@@ -57,7 +57,7 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
 
     expect(limits).toEqual([]);
     expect(message).toMatch(edit.cause);
-    expect(message).toMatch(/The change was taken back on [^:]*$/);
+    expect(message).toMatch(/The change was reverted on [^:]*$/);
     expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
     expect(JSON.stringify(world.events.filter(({ step }) => step?.startsWith('revert/')))).not.toContain('warning:');
     expect(await nodesWith(world, edit.mark)).toEqual([]);
@@ -155,13 +155,13 @@ test('a repair goes in a step of its own, which the plan names and no failure ta
 
   const changes = plan.steps.filter(({ kind }) => kind === 'change-config');
   expect(changes.map(({ id }) => id)).toEqual(['change-config/w-1/repair', 'change-config/w-1']);
-  expect(plan.findings.map(({ message }) => message).join()).toContain('cannot be reverted, since it is a repair');
+  expect(plan.findings.map(({ message }) => message).join()).toContain('cannot be reverted, because it is a repair');
   expect([exit, revertedNodes(second)]).toEqual([expect.toBeOneOf([3, 5]), []]);
 });
 
 test.each([
   ['a volume', { apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'data', volumeType: 'directory' }, 'a volume'],
-  ['a minor of etcd', { cluster: { etcd: { image: 'registry.k8s.io/etcd:v3.9.0' } } }, 'a new minor of etcd'],
+  ['a minor of etcd', { cluster: { etcd: { image: 'registry.k8s.io/etcd:v3.9.0' } } }, 'a new etcd minor version'],
 ])('the plan says that %s cannot be taken back', async (_, patch, why) => {
   const world = await edited(withPatches(PAIR, patch), REBOOTS, SAVED.pair);
 
@@ -219,7 +219,7 @@ test('a run that keeps a new image does not say that no node has the change', as
   const { exit, message, hint } = await world.apply();
 
   expect([exit, await nodesWith(world, dnsAddress.mark)], message).toEqual([3, []]);
-  expect(hint).toContain('a pod test takes no upgrade back');
+  expect(hint).toContain('a failed pod test does not roll back an upgrade');
   expect(hint).not.toContain('No node has the change');
 });
 
@@ -280,7 +280,7 @@ test('an interruption takes nothing back', async () => {
   const { exit, hint } = await world.apply(stop.signal);
 
   expect(exit).toBe(130);
-  expect(hint).toContain('It cannot take back what this run has changed on cp-1');
+  expect(hint).toContain('The next run cannot revert the changes that this run made on cp-1');
   expect(await nodesWith(world, reservation.mark)).toEqual(['cp-1']);
 });
 
@@ -308,7 +308,7 @@ test('a run that goes on after an interruption takes its own changes back, and s
   expect(message).not.toContain('probably not the cause');
   expect(hint).toMatch(/^Undo or correct/);
   expect(hint).not.toContain('The changes stay in place');
-  expect(hint).toContain('What an earlier run has changed stays.');
+  expect(hint).toContain('The changes of an earlier run stay in place.');
   expect(hint).not.toContain('No node has the change');
 });
 
@@ -354,8 +354,8 @@ test('the way back does not cost etcd its quorum, and is not tried again', async
 
   const { exit, message, hint } = await world.apply();
 
-  expect([exit, message]).toEqual([3, expect.stringContaining('The way back has failed')]);
-  expect(hint).toContain('is not tried again');
+  expect([exit, message]).toEqual([3, expect.stringContaining('The revert failed')]);
+  expect(hint).toContain('does not retry the revert');
   const reboots = world.changes().filter((change) => / Reboot /.test(change));
   expect(reboots.toSorted()).toEqual(['cp-1 Reboot 1', 'cp-2 Reboot 1', 'cp-3 Reboot 2']);
 });

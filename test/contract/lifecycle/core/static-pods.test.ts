@@ -25,7 +25,7 @@ test.each([
 
   const { exit, message, conditions } = await world.apply();
 
-  expect([exit, message]).toEqual([3, expect.stringMatching(/kube-apiserver.*The change was taken back on cp-1$/)]);
+  expect([exit, message]).toEqual([3, expect.stringMatching(/kube-apiserver.*The change was reverted on cp-1$/)]);
   expect(conditions.filter(({ state }) => state === 'failed')).toEqual([]);
   expect(JSON.stringify(world.events).match(/restarted the kubelet/g) ?? []).toHaveLength(restarts);
   expect(world.clock.now() - startedAt).toBeLessThan(6 * 60_000);

@@ -282,7 +282,7 @@ describe('a checkout', { timeout: 300_000 }, () => {
 
     const kill = new AbortController();
     const world = await open(origin, {
-      onEvent: (event) => void (JSON.stringify(event).includes('The test is repeated') && kill.abort()),
+      onEvent: (event) => void (JSON.stringify(event).includes('Ichor repeats the test') && kill.abort()),
     });
     expect((await world.apply(kill.signal)).exit).toBe(130);
 

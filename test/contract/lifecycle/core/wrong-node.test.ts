@@ -58,7 +58,7 @@ test('the last control plane that is left keeps its etcd data unless that is nam
 
   const named = await operatorWorld({ text: THREE }, { inside: run, confirmed: ['erase:cp-1', 'erase:cp-1/etcd'] });
   expect(await named.work(reset('cp-1'))).toMatchObject({ exit: 0 });
-  expect(JSON.stringify(named.events)).toContain('no pod is evicted');
+  expect(JSON.stringify(named.events)).toContain('no pod will be evicted');
 });
 
 test.each([

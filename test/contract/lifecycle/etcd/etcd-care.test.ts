@@ -24,7 +24,7 @@ test('etcd status suggests a defragmentation, which takes the leader last, and -
   expect((await lab.ichor('etcd alarms --clear --yes', 4)).text).toContain('quota-backend-bytes` to "4294967296"');
 
   simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 2.25 * GIB, usedBytes: 110e6 });
-  expect((await lab.ichor('etcd alarms --clear --yes')).text).toContain('a ConfigMap was written and deleted');
+  expect((await lab.ichor('etcd alarms --clear --yes')).text).toContain('etcd accepted a test write');
   await write();
   expect((await lab.ichor('etcd alarms')).text).toContain('etcd has no alarm.');
 

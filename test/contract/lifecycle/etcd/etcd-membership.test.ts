@@ -220,7 +220,7 @@ test('a new minor of etcd is planned as a change that cannot be reverted', async
   const { plan } = await (await edited(THREE + patch, {}, three)).plan();
 
   expect(withoutPrecautions(plan.steps).map((step) => traitsOf(step).lasts)).toEqual(
-    Array(3).fill(expect.stringContaining('a new minor of etcd')),
+    Array(3).fill(expect.stringContaining('a new etcd minor version')),
   );
 });
 

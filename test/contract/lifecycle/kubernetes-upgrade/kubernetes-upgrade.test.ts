@@ -72,7 +72,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
   expect(plan.findings.map(({ message }) => message)).toEqual([
     expect.stringMatching(/updates .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
     'Kubernetes v1.36.3 has a later patch release',
-    expect.stringContaining('cannot be reverted, since a new minor of Kubernetes'),
+    expect.stringContaining('cannot be reverted, because a new Kubernetes minor version'),
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect((await after.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(
@@ -175,7 +175,7 @@ test('what stands against a later stage is said before Talos is upgraded', async
   const back = await planOf('v1.34.1');
 
   expect(ahead.steps.map(({ kind }) => kind)).toContain('upgrade');
-  expect(JSON.stringify(ahead.findings)).toContain('a later stage will be refused: kubelet on cp-1 is started with');
+  expect(JSON.stringify(ahead.findings)).toContain('a later stage will be refused: kubelet on cp-1 uses');
   expect(back.steps).toEqual([]);
   expect(back.findings).toContainEqual(expect.objectContaining({ severity: 'error', rule: 'kubernetes-upgrade' }));
 });
@@ -220,8 +220,8 @@ test('what the new version does not know is named with its node, and nothing is 
 
   expect(result.exit).toBe(4);
   expect(result.plan?.findings.map(({ message }) => message)).toEqual([
-    expect.stringContaining('kube-apiserver on cp-1 is started with the feature gate HonorPVReclaimPolicy'),
-    expect.stringContaining('kubelet on cp-1 is started with the feature gate CSIMigrationPortworx'),
+    expect.stringContaining('kube-apiserver on cp-1 uses the feature gate HonorPVReclaimPolicy'),
+    expect.stringContaining('kubelet on cp-1 uses the feature gate CSIMigrationPortworx'),
   ]);
   expect(stepsOf(after, 'step-started')).toEqual([]);
 });
@@ -299,7 +299,7 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
     expect.stringContaining('ConfigMap kube-system/kube-flannel-cfg as it is: kubectl-edit has changed .data'),
     expect.stringContaining('DaemonSet kube-system/kube-proxy as it is: it belongs to Argo CD (Application net)'),
     'Kubernetes v1.36.3 has a later patch release',
-    expect.stringContaining('cannot be reverted, since a new minor of Kubernetes'),
+    expect.stringContaining('cannot be reverted, because a new Kubernetes minor version'),
   ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');

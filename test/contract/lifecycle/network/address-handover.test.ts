@@ -173,7 +173,7 @@ describe('a cluster moves house', () => {
     expect(await plain.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 4, outcomes: [] });
 
     const reset = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: true, off: false } as const;
-    expect((await plain.work(reset)).message).toContain('the network of another place');
+    expect((await plain.work(reset)).message).toContain('the network of another location');
     expect(await old.apply()).toMatchObject(CONVERGED);
     expect(await old.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 0 });
     expect(peerUrls(old)).toEqual(hints.map((ip) => `https://${ip}:2380`));

@@ -89,7 +89,10 @@ test('a wrong gateway is not tried beside the old one, on a cluster that has no 
   await before.forgetApplied();
   const after = await world({ planes: 1, gateway: '10.0.4.254' }, { inside: before, confirmed: ['interrupt:cp-1'] });
 
-  expect(await after.apply()).toMatchObject({ exit: 3, message: expect.stringContaining('back on its old network') });
+  expect(await after.apply()).toMatchObject({
+    exit: 3,
+    message: expect.stringContaining('reverted to its previous network'),
+  });
 });
 
 test.each([
@@ -153,7 +156,10 @@ describe('a change that is wrong ends with the node on its old network, and no o
 
     const result = await after.apply();
 
-    expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2 is back on its old network') });
+    expect(result).toMatchObject({
+      exit: 3,
+      message: expect.stringContaining('cp-2 reverted to its previous network'),
+    });
     expect(result.message).toContain(why);
 
     // What runs is stored once more before the first try; nothing is sent after one.

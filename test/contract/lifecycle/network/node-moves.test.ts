@@ -251,7 +251,7 @@ describe('a run that moves a worker is killed', () => {
     expect(plan.steps.flatMap(({ id, node }) => (node === 'w-1' ? id : []))).toEqual(['move-node/w-1']);
     expect(plan.differences.filter(({ node }) => node === 'w-1')).toMatchObject([
       {
-        why: 'an earlier run has begun to change the network of w-1: this change waits until the network change is done',
+        why: 'an earlier run began to change the network of w-1, and that change must finish first',
       },
     ]);
   });

@@ -51,7 +51,7 @@ describe('a renumbered file', () => {
     expect(plan.findings.filter(({ rule }) => rule === 'renumbered').map(({ message }) => message)).toEqual(
       ['cp-1', 'cp-2', 'cp-3', 'w-1'].map(
         (name, index) =>
-          `${name} runs in this cluster at 10.0.4.${101 + index}, and the file says 10.0.5.${101 + index}`,
+          `${name} runs in this cluster at 10.0.4.${101 + index}, but the file specifies 10.0.5.${101 + index}`,
       ),
     );
 
@@ -59,7 +59,7 @@ describe('a renumbered file', () => {
     for (const part of [
       'the old network and 10.0.5.0/24 must be routed to each other',
       'no DHCP server may hand out 10.0.5.101, 10.0.5.102, 10.0.5.103, 10.0.5.104',
-      'the VIP 10.0.4.100 disappears once the last control plane drops it; 10.0.5.100 takes its place',
+      'the VIP 10.0.4.100 disappears once the last control plane drops it, and 10.0.5.100 takes its place',
       '`ichor talosconfig` writes the new ones',
     ])
       expect(outside.join('\n')).toContain(part);

@@ -22,7 +22,7 @@ test('a confirmed reboot that does not end gives no advice to repeat it', async 
   const { exit, hint } = await run.work(REBOOT);
 
   expect(exit).toBe(5);
-  expect(hint).not.toContain('run the same command again');
+  expect(hint).not.toMatch(/run the same command again/i);
 });
 
 test('a dry run shows the reboot, and the confirmation that it needs', async () => {

@@ -81,7 +81,7 @@ describe('a cluster of three control planes and a worker', () => {
 
     expect(off).toMatchObject({ exit: 0, message: 'cp-3 is off' });
     expect(refused.exit).toBe(4);
-    expect(refused.message).toContain('etcd has 3 voters and needs 2; without cp-1 only 1 would be left');
+    expect(refused.message).toContain('etcd needs 2 of its 3 members for quorum. Without cp-1, only 1 would be left');
     expect(back.exit, back.message).toBe(0);
     expect(home.events).toContainEqual(expect.objectContaining({ kind: 'step-done', node: 'cp-3' }));
   });
@@ -95,7 +95,7 @@ describe('a cluster of three control planes and a worker', () => {
     const result = await ask(home, { verb: 'shutdown-all' });
 
     expect(result).toMatchObject({ exit: 0, message: 'home is off' });
-    expect(result.hint).toContain('come back by themselves once 2 of 3 run');
+    expect(result.hint).toContain('recover automatically once 2 of 3 run');
     expect(powerOf(home)).toEqual([false, false, false, false]);
     expect(order[0]).toBe('w-1');
 
@@ -135,7 +135,7 @@ describe('a reset', () => {
 
     expect(result.exit, result.message).toBe(0);
     expect(members).toEqual(['cp-1', 'cp-3']);
-    expect(again).toMatchObject({ exit: 0, message: 'cp-2 waits in maintenance: there is nothing to wipe' });
+    expect(again).toMatchObject({ exit: 0, message: 'cp-2 is in maintenance mode, so there is nothing to wipe' });
     expect(calls).toBe(1);
     expect(back.exit, back.message).toBe(0);
     expect(home.simulation.inspect().map(({ isVoter }) => isVoter)).toEqual([true, true, true, false]);
@@ -215,7 +215,7 @@ test('a control plane that is gone for good is taken off the lists of the others
   const result = await ask(sure, work);
 
   expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm forget:cp-3') });
-  expect(preview.findings.at(-1)?.message).toMatch(/^this would be refused: etcd has 3 voters/);
+  expect(preview.findings.at(-1)?.message).toMatch(/^this would be refused: etcd needs 2 of its 3 members/);
   expect(result).toMatchObject({
     exit: 0,
     message: expect.stringContaining('was not wiped'),

@@ -234,7 +234,7 @@ describe('ichor power', () => {
   });
 
   it.each([
-    ['answers', undefined, 'etcd has 3 voters and needs 2'],
+    ['answers', undefined, 'etcd needs 2 of its 3 members'],
     ['votes although its Talos API hangs', 'hangs', 'cp-1 may still be needed for quorum'],
   ] as const)('refuses to cut the power of a control plane that etcd needs and that %s', async (_, how, why) => {
     const { ichor, stop, machine } = await running();
@@ -297,7 +297,7 @@ describe('ichor power', () => {
     const { text } = await succeeds('power boot w-1 --from usb --yes --confirm reboot:w-1', person);
 
     expect(text).toContain('press the left button; choose the USB drive in the boot menu of w-1 (F12)');
-    expect(text).toContain('waits in maintenance');
+    expect(text).toContain('is in maintenance mode');
   });
 
   it('asks nobody where the file says so', async () => {
@@ -431,7 +431,7 @@ describe('a command line on a running cluster', () => {
     const last = lines.findLast((line) => line !== '') ?? '';
 
     expect(
-      ['(EPHEMERAL)', 'loses its quorum', 'an etcd backup', 'would be refused'].map(
+      ['(EPHEMERAL)', 'All etcd data is lost', 'an etcd backup', 'would be refused'].map(
         (part) => text.split(part).length - 1,
       ),
     ).toEqual([1, 1, 1, 0]);

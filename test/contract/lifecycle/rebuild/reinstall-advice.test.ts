@@ -60,7 +60,8 @@ test.each([
     expect(wipingCommandsIn(await ichor(`rebuild --node cp-1${isMoved ? ' --wipe-disk' : ''}`, 4))).toEqual(advised);
 
   const [, backup] = node === 'cp-1' ? (/Saved (\S+)/.exec(await ichor('backup')) ?? []) : [];
-  const [, consents] = /run it again with `?(--yes --confirm [^ `]+[^ `.])/.exec(await ichor(`${advised[0]}`, 4)) ?? [];
+  const [, consents] =
+    /run the command again with `?(--yes --confirm [^ `]+[^ `.])/.exec(await ichor(`${advised[0]}`, 4)) ?? [];
   await ichor(`${advised[0]} ${consents}`);
   if (backup !== undefined) await ichor(`restore ${backup} --yes`);
 

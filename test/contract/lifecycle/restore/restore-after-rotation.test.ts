@@ -24,7 +24,7 @@ test.each([
 
     await expectRestored(lab);
     expect(at(await lab.witness.get(TRUST), 'data')).toEqual(trusted);
-    expect(text.match(/\S+(?= step-done: it has rebooted)/g)?.toSorted()).toEqual(reboots);
+    expect(text.match(/\S+(?= step-done: rebooted)/g)?.toSorted()).toEqual(reboots);
   },
 );
 

@@ -212,7 +212,7 @@ test('a rotation that is refused leaves the bundle as it was', async () => {
   lab.edit(({ patches }) => patches.push({ machine: { token: parseBundle(bundle).trustdinfo.token } }));
   await refused(rotate('trustd-token'), /a patch in the file sets the trustd token/);
   lab.edit(({ nodes }) => delete nodes['w-1'], file);
-  await refused(rotate('talos-ca'), /w-1 belongs to the cluster and is not in the file/);
+  await refused(rotate('talos-ca'), /w-1 belongs to the cluster but is not in the file/);
   lab.write(file);
   await lab.machines.stop('w-1');
   await refused(rotate('talos-ca'), /w-1 does not answer.*would lock it out/, 5);

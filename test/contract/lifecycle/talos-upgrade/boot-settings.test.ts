@@ -236,7 +236,7 @@ describe('the subnets that keep etcd and the kubelet off a tailnet', () => {
 
     const { exit, message } = await world.apply();
 
-    expect([exit, message]).toEqual([3, expect.stringContaining('The change was taken back on cp-1')]);
+    expect([exit, message]).toEqual([3, expect.stringContaining('The change was reverted on cp-1')]);
     expect(configValues(await activeText(world, 'cp-1'))).toEqual(configValues(former));
   });
 });

@@ -53,7 +53,7 @@ test.each([
     const { exit, message } = await world.apply();
 
     expect(message).toMatch(
-      /^cp-1: the boot does not end: ext-qemu-guest-agent waits.*The change was taken back on cp-1, by a rollback of the image$/,
+      /^cp-1: the boot does not end: ext-qemu-guest-agent waits.*The change was reverted on cp-1 by rolling back the Talos image$/,
     );
     expect([exit, rollbacks(world)]).toEqual([3, ['cp-1 Rollback 1']]);
     expect(world.clock.now() - since).toBeLessThan(15 * MINUTE);
@@ -75,10 +75,12 @@ test("after Talos' own fallback, nothing is rolled back, since that would boot t
 
 test('a rollback after which etcd would not start needs a consent that the run does not grant itself', async () => {
   const world = await upgrading(file(), file({ talos: 'v1.14.1', image: HANGS }));
-  expect(JSON.stringify((await world.plan()).plan.findings)).toContain('a new minor of etcd, so it cannot be reverted');
+  expect(JSON.stringify((await world.plan()).plan.findings)).toContain(
+    'a new minor version of etcd, so you cannot roll it back',
+  );
 
   const { exit, message, hint } = await world.apply();
 
-  expect(message).toMatch(/The way back has failed: cp-1 was not rolled back: .*etcd 3\.6 does not start/);
+  expect(message).toMatch(/The revert failed: cp-1 was not rolled back: .*etcd 3\.6 does not start/);
   expect([exit, hint, rollbacks(world)]).toEqual([3, expect.stringContaining('`ichor rollback cp-1`'), []]);
 });

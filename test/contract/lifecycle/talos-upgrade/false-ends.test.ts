@@ -51,7 +51,7 @@ test('a canary that goes back during the next run ends the rollout, with the rea
 
 test.each([
   ['v1.12.11', 3, 'still has EPHEMERAL as before'],
-  ['v1.11.6', 5, 'not known whether'],
+  ['v1.11.6', 5, 'cannot tell whether'],
 ])('on Talos %s a reboot beside a lost reset is no wipe', async (talos, exit, text) => {
   const file = FILE.replace('v1.12.11', talos);
   const run = await edited(
@@ -202,5 +202,5 @@ test('`--node` is not done while its kubelet waits for the Talos of other nodes'
     opened.apply({ command: 'ichor apply', nodes: new Set(['w-1']) }, new AbortController().signal),
   );
 
-  expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining('run it without --node') });
+  expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining('Run the command without --node') });
 });

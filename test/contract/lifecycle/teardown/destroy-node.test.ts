@@ -9,5 +9,5 @@ test('destroy --node does not call a machine wiped that did not answer', async (
 
   const said = await ichor('destroy --node w --yes --confirm forget:w --confirm erase:w');
 
-  expect(said).toContain('was not wiped by this run');
+  expect(said).toContain('this run did not wipe it');
 });

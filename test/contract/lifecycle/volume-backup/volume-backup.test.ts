@@ -86,7 +86,7 @@ describe('the password', () => {
     file.password = undefined;
     expect(await run(world, operations.rebuildAll())).toMatchObject({
       exit: 4,
-      hint: expect.stringContaining('writes it from the cluster'),
+      hint: expect.stringContaining('restores the file from the cluster'),
     });
 
     await world.apply();
@@ -97,7 +97,7 @@ describe('the password', () => {
       const address = { apiVersion: 'v1', plural: 'secrets', namespace: 'volume-backup', name: 'volume-backup' };
       await objects.remove(address, (await objects.get(address))?.metadata.uid ?? '');
     });
-    expect((await world.apply()).hint).toContain('No new password was made');
+    expect((await world.apply()).hint).toContain('Ichor did not create a new password');
     expect(file.password).toBeUndefined();
   });
 });

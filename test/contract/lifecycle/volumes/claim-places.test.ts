@@ -78,7 +78,7 @@ test.each<[string, string[], string]>([
   const world = await edited(edit, path);
 
   expect(await lossesOf(world)).toContain('kube-system/photos');
-  expect((await unattended(world)).plan?.left?.[0]?.why).toContain('from under kube-system/photos');
+  expect((await unattended(world)).plan?.left?.[0]?.why).toContain('of kube-system/photos');
 });
 
 test.each<[string, object, number]>([
@@ -112,6 +112,6 @@ test('a run that leaves a step to a person does not say that every step is done'
 
   const { message, hint } = await unattended(world);
 
-  expect(`${message} ${hint}`).toContain('from under kube-system/photos');
+  expect(`${message} ${hint}`).toContain('of kube-system/photos');
   expect(hint ?? '').not.toContain('Every step is done');
 });

@@ -1,9 +1,26 @@
 /** Keys of encrypted volumes change, and no volume is left locked. */
 import { expect, test } from 'vitest';
+import { shownActions } from '../../../../src/lifecycle/core/index.ts';
 import { readAll } from '../../../../src/talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../../../src/talos-api/resources/volumes.ts';
 import { activeText, operatorWorld } from '../../../support/example-world.ts';
 import { FILE, rulesOf } from '../../../support/edited-cluster.ts';
+
+async function actionsOf(world: Awaited<ReturnType<typeof operatorWorld>>): Promise<readonly string[]> {
+  const { plan } = await world.plan();
+
+  return plan.steps.flatMap(shownActions).filter((action) => action.includes('volume'));
+}
+
+test('the plan of an install lists an encrypted volume on the system disk', async () => {
+  const vault = '{ disk: system, size: 1GB, encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] } }';
+  const volumes = `volumes: { EPHEMERAL: { maxSize: 50GB }, vault: ${vault} }`;
+  const world = await operatorWorld({ text: FILE.replace('serial: S21 } }', `serial: S21 } }, ${volumes}`) });
+
+  await world.clock.advance(5 * 60_000);
+
+  expect(await actionsOf(world)).toEqual(['create encrypted volume vault']);
+});
 
 test('the only key of an encrypted volume goes only when the node has booted with another one', async () => {
   const file = (...keys: string[]): string =>
@@ -20,7 +37,10 @@ test('the only key of an encrypted volume goes only when the node has booted wit
 
   const refused = await (await withKeys('{ slot: 0, tpm: {} }')).apply();
   const kept = await activeText(first, 'w-1');
-  const added = await (await withKeys(old, next)).apply();
+  const adding = await withKeys(old, next);
+  expect(await actionsOf(adding)).toEqual([expect.stringMatching(/^change the encryption keys of volume db .*reboot/)]);
+
+  const added = await adding.apply();
 
   expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('replaces all of its encryption keys') });
   expect(kept).not.toContain('tpm');

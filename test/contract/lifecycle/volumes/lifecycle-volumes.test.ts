@@ -401,7 +401,7 @@ describe('a volume that is wiped', () => {
       const first = await wipe(world, 'cp-1', 'data');
       const second = await wipe(world, 'cp-1', 'data');
 
-      expect(first, first.message).toMatchObject({ exit: 0, message: expect.stringContaining('new and empty') });
+      expect(first, first.message).toMatchObject({ exit: 0, message: expect.stringContaining('recreated empty') });
       expect(second).toMatchObject({ exit: 0, outcomes: [], message: expect.stringContaining('nothing to wipe') });
       expect(findPartition(world.simulation.view('cp-1').machine, 'u-data')?.partition.uuid).not.toBe(old);
       expect(volumesOn(world)).toEqual(expect.arrayContaining(['u-data ready 10.0', 'u-other ready 5.0']));
