@@ -1,16 +1,14 @@
 /** The processor time and memory of `ichor watch`. `--long` also watches the large fleet for 100 rounds. */
 import { execFileSync } from 'node:child_process';
-import { benchEnvironment, median, type BenchResult } from './measure.ts';
+import { benchEnvironment, type BenchResult } from './measure.ts';
 import type { Watched } from './watch/rounds.ts';
 
 export async function benchWatch(): Promise<readonly BenchResult[]> {
-  return resultsOf(watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 6));
+  return resultsOf(watchFor(2, 100), watchFor(20, process.argv.includes('--long') ? 100 : 0));
 }
 
 function resultsOf(small: Watched, large: Watched): readonly BenchResult[] {
-  // Looks 41 to 120 of each. The first ones also open the secrets, render the configs, connect, and warm the compiler up.
-  const few = median(small.rounds.slice(20, 60).map(({ cpuMs }) => cpuMs));
-  const many = median(large.rounds.slice(2, 6).map(({ cpuMs }) => cpuMs));
+  const [few, many] = [small.cpuMs, large.cpuMs];
   const time: BenchResult = {
     name: 'processor time of a round of ichor watch, 1,000 nodes in 20 clusters against 100 in 2',
     value: many / few,
@@ -27,13 +25,11 @@ function watchFor(clusters: number, rounds: number): Watched {
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8', env: benchEnvironment() }));
 }
 
-function memoryOf(nodes: string, { rounds, idleBytes }: Watched): readonly BenchResult[] {
-  const early = rounds[9]?.heapBytes;
-  const late = rounds[99]?.heapBytes;
-  if (early === undefined || late === undefined) return [];
+function memoryOf(nodes: string, { earlyBytes: early, lateBytes: late, idleBytes }: Watched): readonly BenchResult[] {
+  if (late === undefined) return [];
 
   const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
   const detail = `${mebibytes(late)} and ${mebibytes(early)} MiB; ${mebibytes(idleBytes)} MiB before the command`;
-  const name = `memory of ichor watch with ${nodes} nodes, after 100 rounds against 10`;
+  const name = `memory of ichor watch with ${nodes} nodes, after 100 rounds against the timed ones`;
   return [{ name, value: late / early, unit: 'ratio', limit: { atMost: 1.1 }, detail }];
 }

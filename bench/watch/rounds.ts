@@ -1,20 +1,25 @@
-/** `rounds.ts CLUSTERS ROUNDS`: runs `ichor watch` in one process with simulated machines, which answer without sockets. Prints what each round has cost. */
+/**
+ * `rounds.ts CLUSTERS ROUNDS`: runs `ichor watch` in one process with simulated machines, which answer without sockets, and prints what a
+ * round costs. After the timed rounds, it continues until it has run ROUNDS.
+ */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { simulatedFleet } from '../../test/support/simulated-fleet.ts';
+import { ownMilliseconds } from './own-time.ts';
 
 const NODES = 50;
-
-interface Round {
-  readonly cpuMs: number;
-  /** After rounds 10 and 100. */
-  readonly heapBytes: number | undefined;
-}
+const WARM_UP_POLLS = 40;
+/** The doctor's rules run in every tenth round, so any ten rounds in a row do the same work. */
+const TIMED_ROUNDS = 10;
 
 export interface Watched {
-  readonly rounds: readonly Round[];
-  /** Before the command: the simulator, and the code of both. */
+  /** Ichor's own processor time for one round. */
+  readonly cpuMs: number;
+  /** The heap before the command, which holds the simulator and the code of both. */
   readonly idleBytes: number;
+  /** The heap after the timed rounds, and after the last round if that is later. */
+  readonly earlyBytes: number;
+  readonly lateBytes?: number;
 }
 
 /** A round is one look at each cluster, and one scrape of /metrics. */
@@ -33,23 +38,30 @@ async function watchFor(clusters: number, count: number): Promise<Watched> {
       if (level === 'error') throw new Error(line);
     },
   });
-  const rounds: Round[] = [];
+  let rounds = 0;
+
+  const runRounds = async (more: number): Promise<void> => {
+    for (const last = rounds + more; rounds < last;) {
+      rounds += 1;
+      await fleet.clock.until(() => looks >= rounds * clusters);
+
+      const metrics = await (await fetch(`http://${address}/metrics`)).text();
+      if (metrics.match(/^ichor_node_ready\{.*\} 1$/gm)?.length !== clusters * NODES || /^ichor_problem/m.test(metrics))
+        throw new Error(`round ${rounds} has not seen all nodes healthy`);
+    }
+  };
 
   try {
-    for (let round = 1; round <= count; round += 1) {
-      const before = process.cpuUsage();
-      await fleet.clock.until(() => looks >= round * clusters);
-      const metrics = await (await fetch(`http://${address}/metrics`)).text();
-      const { user, system } = process.cpuUsage(before);
-      if (metrics.match(/^ichor_node_ready\{.*\} 1$/gm)?.length !== clusters * NODES || /^ichor_problem/m.test(metrics))
-        throw new Error(`round ${round} has not seen all nodes healthy`);
+    // The first polls also open the secrets, render the configs, connect, and warm the compiler up.
+    await runRounds(WARM_UP_POLLS / clusters);
 
-      rounds.push({
-        cpuMs: (user + system) / 1000,
-        heapBytes: round === 10 || round === 100 ? liveBytes() : undefined,
-      });
-    }
-    return { rounds, idleBytes };
+    const cpuMs = (await ownMilliseconds(() => runRounds(TIMED_ROUNDS))) / TIMED_ROUNDS;
+    const early = { cpuMs, idleBytes, earlyBytes: liveBytes() };
+    if (rounds >= count) return early;
+
+    await runRounds(count - rounds);
+
+    return { ...early, lateBytes: liveBytes() };
   } finally {
     await command.stop();
     fleet.close();
