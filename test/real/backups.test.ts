@@ -141,7 +141,7 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
 
       expect(await rehearse('good')).toMatchObject({
         code: 0,
-        stdout: expect.stringMatching(/etcd 3\.6\.\d+ started from it/),
+        stdout: expect.stringMatching(/etcd 3\.6\.\d+ started from the backup/),
       });
       expect(await rehearse('bad')).toMatchObject({ code: 3, stderr: expect.stringContaining('invalid downgrade') });
     },

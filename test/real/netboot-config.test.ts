@@ -249,7 +249,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
       expect(addressIn(console)).not.toBe(addressIn(consoles[index] ?? ''));
     }
 
-    for (const { node } of MACHINES) await server.waitFor(`${node}: is installed; its config is no longer served`);
+    for (const { node } of MACHINES) await server.waitFor(`${node} is installed, so its config is no longer served`);
   });
 });
 

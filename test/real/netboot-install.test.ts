@@ -123,7 +123,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     const applied = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
     expect(applied.code, applied.stderr).toBe(0);
 
-    await server.waitFor('w-2: is installed; its config is no longer served');
+    await server.waitFor('w-2 is installed, so its config is no longer served');
   });
 
   it('a node that was seen to run from its disk is told to boot that', async () => {

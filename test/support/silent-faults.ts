@@ -113,7 +113,7 @@ export const SILENT_FAULTS: readonly SilentFault[] = [
     source: '/dev/sdc',
     state: 'read-only',
   }),
-  deadVolume('an NFS server dies', 'nas:/data', /hangs, since its server nas/, {
+  deadVolume('an NFS server dies', 'nas:/data', /hangs because its server nas/, {
     ...VOLUME,
     source: 'nas:/data',
     state: 'hung',

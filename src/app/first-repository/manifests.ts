@@ -62,7 +62,7 @@ function kustomization(resources: readonly string[]): string {
 }
 
 const HOW_TO_ADD = `# Each application has a Kustomization of its own, so a mistake in one stops no other.
-# To add one, create its folder, copy hello.yaml with another name and path, and list the copy here.
+# To add one, create its directory, copy hello.yaml with another name and path, and list the copy here.
 `;
 
 /** Flux applies a Kustomization whole or not at all. `folder` starts at the repository's root. */

@@ -12,6 +12,7 @@ import { troubleText, type ClusterState, type Problem, type PollResult, type Tro
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
+import { conditionLabel } from '../../health/condition-labels.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { gitopsNotInSync, syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
 import { whyHealthUnknown } from '../../health/overall.ts';
@@ -267,7 +268,7 @@ function checkProblems(result: PollResult, fix: string): readonly PollProblem[] 
         subject: name,
         cause: cause?.rule,
         severity: stage === 'parts' ? 'warning' : 'critical',
-        summary: `The check "${title}" fails: ${name === QUOTING_CHECK ? unquoted : message}`,
+        summary: `Health check failed (${conditionLabel({ name, title })}): ${name === QUOTING_CHECK ? unquoted : message}`,
         fix: hint ?? fix,
         isPlanned: hasNodeDown && isLasting !== true,
       };

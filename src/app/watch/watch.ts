@@ -70,7 +70,7 @@ export class Watch {
     if (found.every(({ good, surveyor }) => good === undefined && surveyor === undefined))
       throw new IchorError(code, message, {
         where,
-        hint: hint ?? 'Specify a cluster file, or a folder of cluster files.',
+        hint: hint ?? 'Specify a cluster file, or a directory of cluster files.',
       });
 
     [watch.#watchedFiles, watch.#sourceError] = [found, error];

@@ -24,7 +24,7 @@ import { counted, plural } from '../../base/plural.ts';
 const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs despite these errors';
 
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
-  if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to FOLDER');
+  if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to DIRECTORY');
 
   const cluster = await requireClusterAndWarn(this, flags.file, EXPORT_ANYWAY_HINT);
   const bundle = await openBundle(this, cluster);

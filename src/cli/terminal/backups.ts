@@ -78,7 +78,7 @@ export function renderSummary(backup: Summary): string {
     alarms: backup.alarms.join(', '),
     nodes: backup.nodes.join(', '),
     Secrets: backup.secretsKeys
-      .map(({ count, provider, name }) => `${count} under the ${provider} key ${name}`)
+      .map(({ count, provider, name }) => `${count} encrypted with the ${provider} key ${name}`)
       .join(', '),
     files: backup.files.join(', '),
     'not included': backup.notIncluded.join(', '),
@@ -96,7 +96,7 @@ export function renderRehearsal(backup: Summary, { servedBy, objects, decrypted,
   return [
     renderSummary(backup),
     '',
-    `${servedBy === undefined ? 'It holds' : `etcd ${servedBy} started from it, and serves`} ${counted(total, 'object')}: ${topResources.join(', ')}${counts.length > topResources.length ? ' and others' : ''}.`,
+    `${servedBy === undefined ? 'The backup contains' : `etcd ${servedBy} started from the backup, and serves`} ${counted(total, 'object')}: ${topResources.join(', ')}${counts.length > topResources.length ? ' and others' : ''}.`,
     ...decrypted.map(({ secret, key, bundle }) => `The key ${key} in ${bundle} decrypts the Secret ${secret}.`),
     ...notChecked,
     'No cluster was touched.',

@@ -9,7 +9,7 @@ export function renderConfigServerEvent(event: ConfigServerEvent): string {
 function describe(event: ConfigServerEvent): string {
   switch (event.kind) {
     case 'armed':
-      return `${event.node}: armed until ${clockTime(event.until)}: the first machine with its identity gets its config`;
+      return `${event.node} is armed until ${clockTime(event.until)}. The first matching machine gets its config.`;
     case 'waiting':
       return `${event.node ?? 'a machine'} is waiting for a config: ${event.why}\n  it is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
     case 'approved':
@@ -19,13 +19,13 @@ function describe(event: ConfigServerEvent): string {
     case 'sending':
       return `${event.node}: sending its config to ${event.machine.address}`;
     case 'served':
-      return `${event.node}: has its config`;
+      return `${event.node} received its config`;
     case 'not-delivered':
-      return `${event.node}: the connection broke before the whole config was sent; the machine may ask again`;
+      return `${event.node}: the connection broke before the whole config was sent. The machine may ask again.`;
     case 'installed':
-      return `${event.node}: is installed; its config is no longer served`;
+      return `${event.node} is installed, so its config is no longer served`;
     case 'turned-away':
-      return `turned away ${event.address}: ${event.why}`;
+      return `rejected ${event.address}: ${event.why}`;
   }
 }
 

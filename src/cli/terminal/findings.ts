@@ -63,7 +63,7 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
     return finding.severity === 'error' || count <= perRule;
   });
   const hidden = distinct.length - shown.length;
-  const rest = hidden === 0 ? '' : `${colours.dim(`… and ${hidden} more of the same rules: ichor check shows all`)}\n`;
+  const rest = hidden === 0 ? '' : `${colours.dim(`… and ${hidden} more like these (ichor check shows all)`)}\n`;
 
   return `${renderShort(shown, colours)}${rest}`;
 }
@@ -92,7 +92,7 @@ export function countFindings(all: readonly Finding[]): string {
   });
   const accepted = findings.filter((finding) => finding.accepted !== undefined).length;
 
-  return `${counts.length === 0 ? 'no findings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
+  return `${counts.length === 0 ? 'no errors or warnings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
 }
 
 function indent(text: string): string {

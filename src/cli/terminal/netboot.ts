@@ -42,9 +42,9 @@ function describe(event: NetbootEvent): string {
 }
 
 const STAGES = {
-  maintenance: 'Talos is waiting in maintenance mode; `ichor apply` sends its config',
+  maintenance: 'Talos is waiting in maintenance mode. `ichor apply` sends its config.',
   installing: 'has its config and is installing',
-  installed: 'is installed and running; it will boot from its disk from now on',
+  installed: 'is installed and running, and will boot from its disk from now on',
 } as const;
 
 function describeScript(event: NetbootEvent & { readonly kind: 'script' }): string {

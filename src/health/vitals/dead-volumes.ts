@@ -65,7 +65,7 @@ function remoteFault({ source, sizeBytes }: VolumeMount, node: NodeEvidence): Fa
   if (node.vitals?.hasHungMount !== true) return undefined;
 
   const silent = silentServersOf(node);
-  const state = `hangs, since its server ${server} does not answer`;
+  const state = `hangs because its server ${server} is not responding`;
   if (silent.has(server)) return { state, mayRecover: true, since: silent.get(server) };
 
   // The kernel names the server only after three minutes. Until then, it is known only if there is no other one.

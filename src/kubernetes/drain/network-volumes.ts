@@ -91,7 +91,7 @@ export async function releaseVolumes(release: Release, context: DrainContext): P
     signal.throwIfAborted();
     if (left === undefined) return undefined;
     if (monotonic(clock) >= until)
-      return `going on, although network volumes were not released within ${renderDuration(release.withinMs)}: ${left}`;
+      return `continuing, although network volumes were not released within ${renderDuration(release.withinMs)}: ${left}`;
 
     if (left !== reported) report(`waiting for network volumes to be released: ${left}`);
     reported = left;

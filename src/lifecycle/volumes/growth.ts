@@ -1,5 +1,5 @@
 /** What a plan says about volumes that are to become larger. Talos grows a partition only at a boot, and only into the space right after it. */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { defaultEphemeral, hasFixedSize, volumeIdOf } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
@@ -77,7 +77,7 @@ function cannotGrowFinding(
   const { id, minSizeBytes: least = 0n } = volume;
   if (change?.kind !== 'destroys' || change.isTooSmall !== true) return undefined;
 
-  const start = `${node.name}: ${id} cannot grow to ${decimalAndBinarySize(least)}`;
+  const start = `${node.name}: ${id} cannot grow to ${gigabytes(least)}`;
   if (sizeBytes === undefined || free === undefined || least <= sizeBytes + free)
     return findingAboutNode(node, {
       ...byRule('volume-cannot-grow'),
@@ -104,7 +104,7 @@ function obstacleText({ facts }: NodeObservation, present: ObservedVolume | unde
   if (free === 0 && own && next && next.offsetBytes - own.offsetBytes - own.sizeBytes > 2 * MIB)
     return `Talos cannot use the space of a deleted partition, since ${limit} follows it`;
 
-  const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
+  const room = free > MIB ? `only ${gigabytes(BigInt(free))} are` : 'nothing is';
   return `${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos cannot move partitions`;
 }
 
@@ -119,7 +119,7 @@ function keepsSizeFinding(
     (one) => one.document === volume.document && VOLUME_MAX_SIZE.is(one),
   );
   const isBelow = (volume.maxSizeBytes ?? 0n) > sizeBytes + Math.max(MIB, sizeBytes / 1000);
-  const start = `${node.name}: ${volume.id} keeps its ${decimalAndBinarySize(BigInt(sizeBytes))}`;
+  const start = `${node.name}: ${volume.id} keeps its ${gigabytes(BigInt(sizeBytes))}`;
   if (isEdited === true && isBelow && free !== undefined && free <= MIB)
     return findingAboutNode(node, {
       ...byRule('volume-keeps-size'),

@@ -2,7 +2,7 @@
  * Plans a node's volume steps: documents to apply live, volumes to recreate because Talos never shrinks or encrypts one in place, and a wait
  * for each declared volume that is not ready yet.
  */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import {
@@ -369,7 +369,7 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
 function volumeWaitReason({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
   const size = volume.maxSizeBytes ?? volume.minSizeBytes;
   const bound = volume.maxSizeBytes === undefined ? 'at least ' : '';
-  const wanted = size === undefined ? '' : ` with ${bound}${decimalAndBinarySize(size)}`;
+  const wanted = size === undefined ? '' : ` with ${bound}${gigabytes(size)}`;
   if (present === undefined) return `${volume.id}${wanted} is declared`;
   return `${volume.id} on ${node} is ${phaseText(present)}${present.error === undefined ? '' : `: ${present.error}`}`;
 }

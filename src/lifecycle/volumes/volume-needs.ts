@@ -1,5 +1,5 @@
 /** Works out from an observation, without I/O, which of a node's volumes must be created, grown or recreated. */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import {
   planVolumeChanges,
@@ -66,7 +66,7 @@ export function undeclaredVolumes(
 /** Describes a volume: `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
 export function volumeText({ id, type, disk, sizeBytes }: ObservedVolume): string {
   if (type === 'directory') return `the directory ${id}`;
-  return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${decimalAndBinarySize(BigInt(sizeBytes))}`}`;
+  return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${gigabytes(BigInt(sizeBytes))}`}`;
 }
 
 /** A declared volume in the form of step arguments. `wantedIn` converts it back. */

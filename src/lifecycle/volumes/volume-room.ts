@@ -2,7 +2,7 @@
  * A node's free space as it will be after the steps planned so far. It is checked in advance, since Talos checks only after the old data is
  * deleted. Where the node does not report its gaps, all space outside its volumes counts as free.
  */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { gigabytes } from '../../base/byte-size.ts';
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
 import { gapsBetween, type Gap } from '../../observe/facts/free-space.ts';
 import {
@@ -60,7 +60,7 @@ export class DiskSpace {
     if (neededBytes(need) <= room) return undefined;
 
     const without = isInPlace ? ` without ${volume.id}` : '';
-    return `it needs at least ${decimalAndBinarySize(BigInt(neededBytes(need)))}, and ${disk.devPath} has ${decimalAndBinarySize(BigInt(room))} of contiguous free space${without}`;
+    return `it needs at least ${gigabytes(BigInt(neededBytes(need)))}, and ${disk.devPath} has ${gigabytes(BigInt(room))} of contiguous free space${without}`;
   }
 
   hasOtherPartitions({ devPath }: ObservedDisk, volume: string): boolean {

@@ -99,7 +99,7 @@ test('public halves, host names and ordinary words are no leak', async () => {
   commitAndDelete(project, [...halves, certs.os.crt, atob(certs.k8s.crt), cluster.id, values].join('\n'));
 
   expect(await project.ichor('secrets check --git')).toMatch(
-    /Searched the history .* for 18 secrets of .*\nno findings/,
+    /Searched the history .* for 18 secrets of .*\nno errors or warnings/,
   );
 
   commitAndDelete(project, readFileSync('test/fixtures/secrets/b-contract-1.14.yaml'));
@@ -118,7 +118,7 @@ test('a reference is searched for on any branch, no value reaches Git, and the h
   chmodSync(join(bin, 'git'), 0o755);
   const env = { A: CANARY, PATH: `${bin}:${process.env['PATH']}` };
 
-  expect(await ichor('secrets check --staged', { env })).toContain('No history was searched.\nno findings');
+  expect(await ichor('secrets check --staged', { env })).toContain('No history was searched.\nno errors or warnings');
   expect(read('../bin/calls')).not.toMatch(/rev-list| log /);
   const said = await ichor('secrets check --git', { env });
 

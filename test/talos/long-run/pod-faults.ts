@@ -56,7 +56,7 @@ export const POD_FAULTS_ALONE: Readonly<Record<string, Move>> = {
     await lab.eventually(() => hold([]));
     const pods = await kubectl('get pods -o name');
     await kubectl('delete --wait=false -f photos.json');
-    expect(text).toMatch(/going on, although.*default\/photos is still attached/);
+    expect(text).toMatch(/continuing, although.*default\/photos is still attached/);
     expect(pods).not.toContain(pod);
   },
   async 'a new token issuer fails its run, and status names the refused pods'(lab) {

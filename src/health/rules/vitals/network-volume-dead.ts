@@ -67,7 +67,7 @@ function unlistedVolumes(node: NodeEvidence, { claimedVolumes, affectedPods }: S
   );
 
   return unlisted.flatMap(([server, since]): readonly DeadVolume[] => {
-    const fault = { state: `hangs, since its server ${server} does not answer`, mayRecover: true, since };
+    const fault = { state: `hangs because its server ${server} is not responding`, mayRecover: true, since };
     const claims = Object.values(claimedVolumes).flatMap(({ claim, nfsServer }) => (nfsServer === server ? claim : []));
     const uses = affectedPods
       .filter((pod) => pod.node === node.name)

@@ -2,7 +2,7 @@
  * Waits until a declared volume is ready, correctly sized and, if it has a mount point, mounted. A missing volume fails the step, because
  * writes to its path would fill the system disk.
  */
-import { decimalAndBinarySize } from '../../../base/byte-size.ts';
+import { gigabytes } from '../../../base/byte-size.ts';
 import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
 import { nodeIn, type Observation, type ObservedVolume } from '../../../observe/facts/observation.ts';
 import { isLocked } from '../../../observe/facts/volumes.ts';
@@ -98,7 +98,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
   if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
     return pending(`${volume.id} on ${step.node} to be mounted`);
 
-  const size = volume.sizeBytes === undefined ? '' : `, ${decimalAndBinarySize(BigInt(volume.sizeBytes))}`;
+  const size = volume.sizeBytes === undefined ? '' : `, ${gigabytes(BigInt(volume.sizeBytes))}`;
   const place = volume.location === undefined ? '' : ` on ${volume.location}`;
   const mount = volume.mountedAt === undefined ? '' : `, mounted at ${volume.mountedAt}`;
   return done(`${volume.id} is ready${place}${size}${mount}`);
