@@ -102,13 +102,13 @@ export const SILENT_FAULTS: readonly SilentFault[] = [
   deadVolume(
     "a Longhorn engine's disk goes offline",
     '/dev/longhorn/pvc-1',
-    /takes no more writes/,
+    /no longer accepts writes/,
     ...logged(
       'device offline error, dev sdf, sector 8 op 0x1:(WRITE)',
       'EXT4-fs (sdf): Remounting filesystem read-only',
     ),
   ),
-  deadVolume('an iSCSI volume turns read-only', '/dev/sdc', /takes no more writes/, {
+  deadVolume('an iSCSI volume turns read-only', '/dev/sdc', /no longer accepts writes/, {
     ...VOLUME,
     source: '/dev/sdc',
     state: 'read-only',

@@ -16,7 +16,7 @@ export interface DeadMount {
 /** I/O errors that have not stopped the file system count as over after this long. */
 const RECENT_MS = 5 * 60_000;
 
-const NO_WRITES = 'takes no more writes after I/O errors';
+const NO_WRITES = 'no longer accepts writes after I/O errors';
 const MAYBE_NO_WRITES = `may be the Longhorn volume on its node that ${NO_WRITES}`;
 
 export function deadMountsOf(node: NodeEvidence, now: number): readonly DeadMount[] {

@@ -319,8 +319,8 @@ test.each([
 });
 
 test.each([
-  [1, 1, /^takes no more writes/],
-  [2, 2, /^takes no more writes/],
+  [1, 1, /^no longer accepts writes/],
+  [2, 2, /^no longer accepts writes/],
   [2, 1, /^may be the Longhorn volume/],
 ])(
   '%i Longhorn volumes without a disk are blamed for %i failed devices only as far as is known',
