@@ -8,13 +8,12 @@ export async function benchWatch(): Promise<readonly BenchResult[]> {
 }
 
 function resultsOf(small: Watched, large: Watched): readonly BenchResult[] {
-  const [few, many] = [small.cpuMs, large.cpuMs];
   const time: BenchResult = {
     name: 'processor time of a round of ichor watch, 1,000 nodes in 20 clusters against 100 in 2',
-    value: many / few,
+    value: large.cpuMs / small.cpuMs,
     unit: 'ratio',
     limit: { atMost: 12 },
-    detail: `${many.toFixed(0)} and ${few.toFixed(0)} ms`,
+    detail: `${large.cpuMs.toFixed(0)} and ${small.cpuMs.toFixed(0)} ms`,
   };
 
   return [time, ...memoryOf('100', small), ...memoryOf('1,000', large)];

@@ -43,7 +43,7 @@ test.each([
 ])('a conflict between `%s` and a patch is reported in the names that the user wrote', async (key, field, patch) => {
   const file = SOUND.replace('v1.13.9', 'v1.12.1').replace('network:\n', `network:\n  ${key}: [1.1.1.1]\n`);
   const cluster = await loadSound(`${file}patches: [{ machine: ${patch} }]\n`);
-  const input = { cluster, node: cluster.nodes[0]!, bundle: BUNDLE, features: [], image: IMAGE };
+  const input = { cluster, node: cluster.nodes[0] ?? expect.unreachable(), bundle: BUNDLE, features: [], image: IMAGE };
 
   expect(verifyNode(input, renderNode(input))).toMatchObject([
     {

@@ -64,6 +64,7 @@ async function runSops(args: readonly string[], file: string, { env, signal }: S
       'sops is not installed',
       'Install sops (https://getsops.io). Without it, Ichor supports only plain age keys.',
     );
+
   if (ending.kind === 'not-started') throw failure(`sops does not start: ${endingText(ending)}`);
   if (ending.kind === 'timed-out') throw failure(`sops has not answered within ${TIMEOUT_MS / 60_000} minutes`);
 

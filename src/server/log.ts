@@ -76,6 +76,7 @@ function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | u
     .map(({ name }) => name)
     .toSorted()
     .join(', ');
+
   if (
     spec?.running !== undefined &&
     nodes !==
@@ -85,6 +86,7 @@ function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | u
         .join(', ')
   )
     log.info({ event: 'nodes-found', cluster, nodes: spec.nodes.length }, `Watching ${nodes}.`);
+
   if (spec !== undefined && spec.running === undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
 

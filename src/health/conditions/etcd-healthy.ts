@@ -18,6 +18,7 @@ export const etcdHealthy: HealthCheck = {
       if (etcd.state !== 'Running') return `the etcd service is ${etcd.state}`;
       if (etcd.message.includes(LEARNER_REFUSAL))
         return 'its member is still a learner, and will be promoted automatically';
+
       return etcd.health === 'healthy' ? undefined : `etcd is not healthy: ${etcd.message || 'no message'}`;
     }),
 };

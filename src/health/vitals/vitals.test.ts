@@ -306,7 +306,8 @@ test.each([
   const status = { phase: 'Running', conditions, containerStatuses: [{ restartCount: state.restartCount }] };
   const metadata = { name: 'web-1', labels: { app: 'web' } };
   const listPods = async () => [PODS.parse({ apiVersion: 'v1', kind: 'Pod', metadata, status })];
-  const [down, up] = [[deployment({})], [deployment(UP)]];
+  const down = [deployment({})];
+  const up = [deployment(UP)];
 
   const lostAt = NOW - state.downMinutes * MINUTE;
   const lost = nextIdleWorkloads({ at: lostAt - MINUTE, idle: {} }, down, lostAt);

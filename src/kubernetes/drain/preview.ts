@@ -148,6 +148,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
       `the PodDisruptionBudget ${name} allows no eviction: ${budget.unknown}`,
       `Fix the PodDisruptionBudget. ${suspend}.`,
     );
+
   if (budget.allowed === 0 && budget.desired >= budget.expected)
     return {
       ...blocking(

@@ -126,6 +126,7 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
         : `${file} already has these recipients.`,
     );
     await reportRecipients(this, file);
+
     return;
   }
 
