@@ -60,7 +60,7 @@ test('a hostname in v1alpha1 conflicts with a HostnameConfig', () => {
   const { errors } = validateConfig(text, { talos: 'v1.12.7', mode: 'metal' });
 
   expect(errors.map((one) => one.message)).toEqual([
-    expect.stringContaining('.machine.network.hostname is set as well'),
+    expect.stringContaining('`machine.network.hostname` is set as well'),
   ]);
 });
 
