@@ -93,12 +93,14 @@ class Verifier {
 
   add(chunk: Uint8Array): void {
     this.#sizeBytes += chunk.length;
-    // Copy the chunk, since the source may reuse its buffer.
-    const bytes = Buffer.concat([this.#tail, chunk]);
-    this.#hash.update(bytes.subarray(0, -CHECKSUM_BYTES));
+
+    // The source may reuse its buffer, so the chunk is copied. Both leftovers end where it begins, so one copy serves both.
+    const leftover = this.#rest.length > this.#tail.length ? this.#rest : this.#tail;
+    const bytes = Buffer.concat([leftover, chunk]);
+    this.#hash.update(bytes.subarray(leftover.length - this.#tail.length, -CHECKSUM_BYTES));
     this.#tail = bytes.subarray(-CHECKSUM_BYTES);
-    const fresh = bytes.subarray(bytes.length - chunk.length);
-    this.#rest = this.#rest.length === 0 ? fresh : Buffer.concat([this.#rest, fresh]);
+    this.#rest = bytes.subarray(leftover.length - this.#rest.length);
+
     if (this.#sizeBytes >= HEAD_BYTES) this.#indexPages();
   }
 
