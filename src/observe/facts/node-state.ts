@@ -5,6 +5,7 @@ import {
   NO_ETCD_HERE,
   valueOf,
   type EtcdObservation,
+  type KubernetesNodeObservation,
   type NodeObservation,
   type Observation,
 } from './observation.ts';
@@ -139,7 +140,12 @@ export function readyText(observed: NodeObservation): string {
   if (node.value === null) return `Kubernetes has no Node ${observed.node}`;
   return node.value.ready
     ? `Talos on ${observed.node} is not ready`
-    : `Node ${observed.node} is not Ready: ${node.value.why ?? 'no reason given'}`;
+    : `Node ${observed.node} is not Ready: ${notReadyReason(node.value)}`;
+}
+
+/** Every new Node waits for its CNI, and the kubelet's message about that reads like a fault. The doctor still quotes it. */
+export function notReadyReason({ waitsForCni, why }: KubernetesNodeObservation): string {
+  return waitsForCni ? 'no CNI runs on it yet' : (why ?? 'no reason given');
 }
 
 /** Describes a wait for the node to become Ready. The text completes "waiting for …". */

@@ -23,7 +23,7 @@ testJudge(nodeReady, { role: 'controlplane', cni: 'flannel' }, [
   ['Talos does not', seen(secure('cp-1', RUNNING_NOT_READY, READY)), 'pending', 'to be ready (stage running)'],
   ['Talos says why', seen(secure('cp-1', UNMET, READY)), 'pending', 'staticPods: not yet'],
   ['Kubernetes does not', seen(secure('cp-1', RUNNING, NOT_READY)), 'pending', 'kubelet stopped'],
-  ['only a CNI is missing', seen(secure('cp-1', RUNNING, WAITS_FOR_CNI)), 'pending', 'no CNI'],
+  ['only a CNI is missing', seen(secure('cp-1', RUNNING, WAITS_FOR_CNI)), 'pending', '(no CNI runs on it yet)'],
   ['not registered', seen(secure('cp-1', RUNNING, UNREGISTERED)), 'pending', 'to register with Kubernetes'],
   ['it holds on to a cluster that is gone', seen(secure('cp-1', RUNNING, HOLDS_ON)), 'pending', 'earlier cluster'],
   ['its Node was not read', seen(secure('cp-1', RUNNING)), 'pending', 'not told'],

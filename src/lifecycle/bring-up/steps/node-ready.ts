@@ -1,6 +1,6 @@
 /** Waits until both Talos and Kubernetes report the node as ready. With `cni: none`, a Node that lacks only a CNI counts as joined. */
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
-import { previousClusterJoinTime, earlierClusterText } from '../../../observe/facts/node-state.ts';
+import { previousClusterJoinTime, earlierClusterText, notReadyReason } from '../../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
@@ -68,7 +68,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
     return done(`registered with kubelet ${kubernetes.value.kubelet}; waits for a CNI`);
   }
 
-  return pending(`Node ${step.node} to be Ready (${kubernetes.value.why ?? 'no reason given'})`);
+  return pending(`Node ${step.node} to be Ready (${notReadyReason(kubernetes.value)})`);
 }
 
 function talosWait(node: string, { stage, unmet }: MachineStage): string {

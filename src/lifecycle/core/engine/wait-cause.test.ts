@@ -55,7 +55,7 @@ test.each([
   const reached = { kind: 'secure', address: '10.0.4.11' };
   const reach = { reach: async () => ({ kind: 'open', reached, session }) };
   const seen = (bootId: string) => {
-    const facts = { bootId: read(bootId, ''), stage: read({ stage: 'booting', ready: false }, '') };
+    const facts = { bootId: read(bootId, ''), stage: read({ stage: 'booting', ready: false, unmet: [] }, '') };
     return { nodes: [{ node: 'cp-1', reached, facts }] } as never;
   };
   const round = {
@@ -77,4 +77,31 @@ test.each([
     if ((await causes.current({ what: 'its boot' }, seen('second'), false, signal))?.isFinal) endedAfterS = now / 1_000;
 
   expect(endedAfterS).toBe(endsAfterS);
+});
+
+test.each([
+  ['services', 'cri waits for volume "/var/lib" to be mounted'],
+  ['install', undefined],
+  ['reboot', undefined],
+])('a boot that waits for its %s has the note: %s', async (name, note) => {
+  let now = 0;
+  const events = [{ state: 'Waiting', message: 'Waiting for volume "/var/lib" to be mounted' }];
+  const session = {
+    serviceList: async () => [{ id: 'cri', state: 'Waiting', events }],
+    listResources: async () => [],
+    getResource: async () => undefined,
+    logs: () => [],
+  };
+  const reached = { kind: 'secure', address: '10.0.4.11' };
+  const reach = { reach: async () => ({ kind: 'open', reached, session }) };
+  const stage = read({ stage: 'booting', ready: false, unmet: [{ name, reason: '' }] }, '');
+  const seen = { nodes: [{ node: 'cp-1', reached, facts: { stage } }] } as never;
+  const step = { kind: 'wait-configured', node: 'cp-1', args: {}, estimateMs: 0, waitsFor: [] };
+  const tools = { clock: { now: () => now }, cluster: { nodes: [] }, confirmed: new Set(), reach };
+  const causes = new WaitCauses(tools as never, bindStep(step as never), {} as never);
+
+  now = 30_000;
+  await causes.current({ what: 'its boot' }, seen, false, new AbortController().signal);
+
+  expect(causes.bootNote(seen)).toBe(note);
 });

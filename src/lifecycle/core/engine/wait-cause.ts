@@ -77,11 +77,14 @@ export class WaitCauses {
 
   /**
    * Says what the services of the step's node wait for while it boots. That is no problem in itself, so it is not a
-   * cause.
+   * cause. During an install they wait for the disk that is being written, which explains nothing.
    */
   bootNote(seen: Observation | undefined): string | undefined {
     const node = seen && nodeIn(seen, this.#step.node ?? '');
-    if (node === undefined || valueOf(node.facts.stage)?.stage !== 'booting') this.#bootWaits = undefined;
+    const stage = node && valueOf(node.facts.stage);
+    const isInstalling = stage?.unmet.some(({ name }) => name === 'install' || name === 'reboot') === true;
+    if (stage?.stage !== 'booting' || isInstalling) this.#bootWaits = undefined;
+
     return this.#problems.length === 0 ? this.#bootWaits : undefined;
   }
 
