@@ -42,6 +42,8 @@ export interface Evidence extends Partial<ClusterFacts> {
   readonly pending?: PendingEdits;
   /** The nodes that got all of the file's settings from this computer, by its own record. Read only while Kubernetes does not answer. */
   readonly sentFromHere?: readonly string[];
+  /** No cluster has ever run with these secrets, so no data can be lost. Set only during a run, and never stored. */
+  readonly hasUnusedSecrets?: boolean;
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
   readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
   readonly backupSummary?: BackupSummary;

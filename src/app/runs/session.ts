@@ -193,11 +193,14 @@ function bundleDeps(
   const { bundle, isThrowaway } = request;
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
 
+  const use = bundleUse(request.environment.stateFolder, bundle.cluster.id);
+
   return {
     hasNewSecrets: false,
     bundleAge: {
       isNew: () => isNewBundle(host, request, bundle),
-      markUsed: () => bundleUse(request.environment.stateFolder, bundle.cluster.id).markUsed(),
+      isUnused: () => use.isUnused(),
+      markUsed: () => use.markUsed(),
     },
     // A bundle that comes from a node needs no comparison with the nodes.
     ...(request.cluster.running === undefined && { bundle, findBundleCopy: () => newestBundleCopy(request) }),

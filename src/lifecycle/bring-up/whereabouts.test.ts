@@ -92,7 +92,8 @@ test.each([
   const away = [{ isUp, since: 0 }];
   const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
 
-  const { hint } = pendingFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 10_000);
+  const { hint, isoHint } = pendingFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 10_000);
 
-  expect(hint).toMatch(/The ISO halts.*"Reset system disk"/);
+  expect(hint).not.toContain('ISO');
+  expect(isoHint).toMatch(/The ISO halts.*"Reset system disk"/);
 });

@@ -33,7 +33,7 @@ export function pendingReturn(node: string, observed: NodeObservation | undefine
   switch (place) {
     case 'installing':
       return waitFor(
-        `${node} to be installed and to boot from its disk (it is up, but its API can stay closed for 20 minutes)`,
+        `${node} to be installed and to boot from its disk (this can take up to 20 minutes)`,
         hint ??
           'Only its console shows the progress. A worker keeps its API closed until a control plane runs. Talos 1.12 and earlier keep it closed during the whole install.',
       );
@@ -67,6 +67,8 @@ export function pendingReturn(node: string, observed: NodeObservation | undefine
 /** How long to wait for a machine that does not respond at all. */
 const SILENCE_MS = 15 * 60_000;
 
+const ISO_HALTS = 'The ISO halts on a machine whose disk already has Talos, and the console says so.';
+
 /** Describes the wait for a machine that this run has not reached yet. An earlier run may have configured it. */
 export function pendingFirstAnswer(
   node: string,
@@ -84,20 +86,25 @@ export function pendingFirstAnswer(
     };
 
   if (hint === undefined && last?.isUp === true)
-    return waitFor(
-      `${node} to open its API (it may be starting, installing or halted)`,
-      `Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. The ISO halts on a machine whose disk has Talos, and the console says so. To keep that Talos, remove the USB drive or ISO and reboot. ${WIPE_OLD_TALOS}`,
-    );
+    return {
+      ...waitFor(
+        `${node} to open its API (it may be starting, installing or halted)`,
+        'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes.',
+      ),
+      isoHint: `${ISO_HALTS} To keep that Talos, remove the USB drive or ISO and reboot. ${WIPE_OLD_TALOS}`,
+    };
 
   if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return pendingReturn(node, observed, now);
+
+  const knownHint = hint ?? hintIfSilent;
 
   return {
     ...waitFor(
       `${node} to answer (${why})`,
-      hint ??
-        hintIfSilent ??
-        `Is it powered on and booted into Talos? \`ichor discover\` lists the machines on the network. Pass its current address with \`--at NODE=IP\`, or set \`network.subnet\` so that Ichor can search for it. The ISO halts on a machine whose disk has Talos already, and the console says so. ${WIPE_OLD_TALOS}`,
+      knownHint ??
+        'Is it powered on and booted into Talos? `ichor discover` lists the machines on the network. Pass its current address with `--at NODE=IP`, or set `network.subnet` so that Ichor can search for it.',
     ),
+    isoHint: knownHint === undefined ? `${ISO_HALTS} ${WIPE_OLD_TALOS}` : undefined,
     patienceMs: SILENCE_MS,
   };
 }

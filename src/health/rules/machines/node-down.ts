@@ -69,10 +69,14 @@ export const nodeDown: Rule = {
 
 /** No new machine can join without a quorum. */
 function remedyFor({ isControlPlane }: NodeEvidence, evidence: RuleEvidence): Remedy {
+  if (evidence.hasUnusedSecrets === true) return CHECKS;
+
   const usual = evidence.accessFlags === undefined ? USUAL : WITHOUT_FILE;
   if (isControlPlane && controlPlaneEvidence(evidence).length === 1) return WITH_ONLY_ETCD;
+
   const isLost = lostQuorum(evidence) !== undefined;
   const isAway = isMajorityAway(evidence);
   if (isLost && isAway) return WITHOUT_QUORUM;
+
   return isLost || isAway ? CHECKS : usual;
 }

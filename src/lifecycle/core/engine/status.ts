@@ -24,6 +24,7 @@ import { DOCTOR_SOURCES } from '../../../health/sources.ts';
 import type { ProbeCause } from '../step/step-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Notes } from '../../../store/notes.ts';
+import type { BundleUse } from '../../../store/unused-bundles.ts';
 import { nodesSentFromHere } from './record-applied.ts';
 import { Diagnoses } from './diagnoses.ts';
 import { followHealthWait } from './health-wait.ts';
@@ -38,6 +39,8 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
   readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;
   readonly notes?: Notes;
+  readonly hasNewSecrets?: boolean;
+  readonly bundleAge?: Partial<Pick<BundleUse, 'isUnused'>>;
   readonly readUpkeep?: (observation: Observation, signal: AbortSignal, request?: UpkeepRequest) => Promise<Upkeep>;
 }
 
@@ -100,7 +103,13 @@ export class StatusReader {
     if (found.evidence.whyNoKubernetes === undefined) return found;
 
     const sentFromHere = await nodesSentFromHere(this.#deps, found.observation);
-    return sentFromHere.length === 0 ? found : { ...found, evidence: { ...found.evidence, sentFromHere } };
+    const evidence = {
+      ...found.evidence,
+      ...(sentFromHere.length > 0 && { sentFromHere }),
+      ...(isDuringRun === true && { hasUnusedSecrets: await this.#hasUnusedSecrets() }),
+    };
+
+    return { ...found, evidence };
   }
 
   async #pendingEdits({ observation, plan }: Planned, hasSamples: boolean, signal: AbortSignal): Promise<PendingEdits> {
@@ -139,7 +148,15 @@ export class StatusReader {
   async causes(signal: AbortSignal, known?: Planned): Promise<RunCauses> {
     const { evidence, ...seen } = await this.#basics(signal, known);
     // An edit that is not applied yet has caused nothing.
-    return runCausesOf({ ...evidence, pending: await this.#pendingEdits(known ?? seen, false, signal) });
+    const pending = await this.#pendingEdits(known ?? seen, false, signal);
+
+    return runCausesOf({ ...evidence, pending, hasUnusedSecrets: await this.#hasUnusedSecrets() });
+  }
+
+  async #hasUnusedSecrets(): Promise<boolean> {
+    const { hasNewSecrets, bundleAge } = this.#deps;
+
+    return hasNewSecrets === true || (await bundleAge?.isUnused?.()) === true;
   }
 
   /**

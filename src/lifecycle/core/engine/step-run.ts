@@ -108,7 +108,7 @@ export class StepRun {
     this.#breaks = new BreakWatch(deps.engine, deps.step);
     this.#awaitedPod = new AwaitedPod(deps.engine.tools);
     this.#limits = new StartLimits(deps, this.#report.title);
-    this.#bootNews = new BootNews(deps.engine.tools.bootServers, deps.step);
+    this.#bootNews = new BootNews(deps.engine.tools, deps.step);
 
     const report = this.#report.progress;
     const { engine, step } = deps;

@@ -4,6 +4,8 @@ import type { Violation } from '../plan/invariants.ts';
 export interface Wait {
   readonly what: string;
   readonly hint?: string;
+  /** Follows `hint`, unless the machine boots from the network. */
+  readonly isoHint?: string;
   /** Shown after `what`. It may change without restarting `patienceMs`. */
   readonly note?: string;
   readonly patienceMs?: number;

@@ -102,7 +102,12 @@ export interface RunDeps extends Pick<
   readonly redactPlan?: (plan: Plan) => Plan;
   readonly hasNewSecrets?: boolean;
   /** A stored bundle is new if no cluster can have been lost with it. Without this, it is not. */
-  readonly bundleAge?: { isNew(): Promise<boolean>; markUsed(): Promise<void> };
+  readonly bundleAge?: {
+    isNew(): Promise<boolean>;
+    /** Stricter than `isNew`: this computer has generated the bundle, and has never seen a cluster with it. */
+    isUnused?(): Promise<boolean>;
+    markUsed(): Promise<void>;
+  };
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
   readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */

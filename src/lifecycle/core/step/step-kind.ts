@@ -29,6 +29,8 @@ export type Judgement =
       readonly kind: 'pending';
       readonly waitingFor: string;
       readonly hint?: string;
+      /** Follows `hint`, unless the machine boots from the network. */
+      readonly isoHint?: string;
       /** The step fails after waiting this long for the same reason. If absent, only the step's deadline applies. */
       readonly patienceMs?: number;
       /** The node itself reports a fault, so a timeout counts as a failure and not as a missed deadline. */
