@@ -62,3 +62,15 @@ test('a run names nothing of the gap that its plan has announced, but any other 
   expect([named(all(noApi, lostLease)), named(lostLease)]).toEqual([[], []]);
   expect(named(node({ problems: [crash] }, 'cp-1'))).toEqual(['controller-crashes']);
 });
+
+test.each([
+  ['just after the restart', 23_000, {}, false],
+  ['that outlasts the restart', 200_000, {}, true],
+  ['on a refused setting', 23_000, { refused: { flag: 'x' } }, true],
+])('a run warns of a controller crash without a telling log only if it is no handover: %s', (_, ms, more, warns) => {
+  const problems = [{ ...crash, message: 'kube-scheduler keeps crashing', ...more }];
+  const evidence = evidenceWith(apiRestart(ms), node({ problems }, 'cp-1'));
+
+  expect(causesBesideGap(runCausesOf(evidence))).toHaveLength(Number(warns));
+  expect(diagnose(evidence)).toMatchObject([{ severity: 'error' }]);
+});

@@ -1,3 +1,4 @@
+import { sinceApiRestart } from '../../api-restart.ts';
 import type { Rule } from '../../rule.ts';
 import { crashLoopsOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
@@ -26,12 +27,22 @@ export const controllerCrashes: Rule = {
     inspect('ichor logs NODE kube-controller-manager'),
     ' show their logs. Correct any rejected setting.',
   ],
-  find: onNodes((node) => {
+  find: onNodes((node, { at }) => {
     const found = crashLoopsOf(node, CONTROLLERS);
     const { evidence } = found;
     const crashes = (node.problems ?? []).filter(({ message }) => evidence.includes(message));
     if (crashes.every(({ isHandover }) => isHandover))
       return { ...found, normalDuring: ['boot', 'run', 'restart'], remedy: AFTER_HANDOVER };
-    return { ...found, settings: staticPodSettings(evidence), renews: failingService(node, CONTROLLERS) };
+
+    // The log may be gone, or may not show that the API server was lost. A run counts the crashes itself, and reverts a real loop.
+    const mayFollowRestart =
+      sinceApiRestart(node, at) !== undefined && crashes.every(({ refused }) => refused === undefined);
+
+    return {
+      ...found,
+      settings: staticPodSettings(evidence),
+      renews: failingService(node, CONTROLLERS),
+      normalDuring: mayFollowRestart ? ['run'] : undefined,
+    };
   }),
 };
