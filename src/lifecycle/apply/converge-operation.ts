@@ -61,7 +61,7 @@ import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-edits.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
+import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { clearEtcdNote } from '../core/runner/etcd-note.ts';
 import { findCutNodePorts } from '../network/index.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
@@ -91,6 +91,8 @@ export function converge(work: ConvergeWork = {}): Operation {
 }
 
 function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick<Operation, 'perform'>> {
+  let before: Observation | undefined;
+
   return {
     command: 'ichor apply',
     sends: 'configs',
@@ -119,7 +121,10 @@ function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick
         const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
         return keepDrained(due, (input.cluster.gates ?? []).length > 0);
       }),
-    perform,
+    perform(run) {
+      before ??= run.input.observation;
+      return perform(run);
+    },
     afterFailure,
     endsAfter: powersClusterOff,
     async end(run) {
@@ -132,6 +137,7 @@ function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick
         ...withStayingSettings(
           run,
           withUnsyncedRoot(run, withWhatStays(run, await finishRun(run, { nodes, rebuilds }))),
+          before,
         ),
         ...(applications.length > 0 && { applications }),
       };
@@ -160,6 +166,8 @@ interface EditHold {
  * wait for cluster health, which would not show whether the run worked.
  */
 export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean, hold?: EditHold): Operation {
+  let before: Observation | undefined;
+
   return {
     ...matchFile({}),
     command: UNATTENDED_COMMAND,
@@ -176,12 +184,14 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
       const steps = withoutSteps(whole.steps, (step) => traitsOf(step).cleansUp === true);
       return { ...whole, steps, consents: [], estimateMs: criticalPathMs(steps) };
     },
-    perform: (run) =>
-      work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
+    perform(run) {
+      before ??= run.input.observation;
+      return work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal);
+    },
     // Keep the marks of an unfinished rebuild on the nodes: an unattended run must not finish a rebuild.
     end: async (run) =>
       work === 'all'
-        ? withStayingSettings(run, await finishRun(run, {}, wasHealthy))
+        ? withStayingSettings(run, await finishRun(run, {}, wasHealthy), before)
         : { exit: 0, message: 'nothing is left over from an earlier run' },
   };
 }

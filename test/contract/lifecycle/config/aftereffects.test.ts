@@ -159,6 +159,18 @@ test.each([
   expect(await stayingIn(world)).toEqual([]);
 });
 
+test('a later run does not repeat what an earlier edit has left, and `status` still reports it', async () => {
+  const { first, edit } = await cluster('v1.14.1', []);
+  const domains = document('ResolverConfig', { searchDomains: { domains: ['home.test'] } });
+  const said = expect.stringContaining('keep their old search domains');
+  expect(await (await edit([domains])).apply()).toMatchObject({ exit: 0, message: said });
+
+  const later = await edit([domains, machine({ sysctls: { 'vm.max_map_count': '262144' } })]);
+
+  expect(await later.apply()).toMatchObject({ exit: 0, message: `${first.cluster.name} is up` });
+  expect(await stayingIn(later)).toEqual([said]);
+});
+
 test('a card keeps its MTU, and a link that Talos deletes leaves nothing', async () => {
   const { edit } = await cluster('v1.13.9', [mtu(1400), document('BridgeConfig', { name: 'br7', mtu: 1300 })]);
   const world = await edit([]);
