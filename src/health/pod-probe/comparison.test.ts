@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ProbeResult } from '../object-evidence.ts';
-import { probeFaults } from './comparison.ts';
+import { faultsText, probeFaults } from './comparison.ts';
 
 const on = (node: string, ...failed: string[]): ProbeResult => ({ kind: 'tested', node, peers: ['a', 'b'], failed });
 const asking = (server: string, ...failed: string[]) => ({ ...on('a', ...failed), nameServers: [server] });
@@ -30,4 +30,21 @@ test.each<[string, ProbeResult[], ProbeResult, string[]]>([
   ['a way out that was not tested before', [on('a')], asking('10.0.0.1', 'outside'), []],
 ])('%s', (_, before, after, histories) => {
   expect(probeFaults(before, [after]).map(({ history }) => history)).toEqual(histories);
+});
+
+const DIGEST = `sha256:${'a'.repeat(64)}`;
+const IMAGE = `"a.test/b@${DIGEST}"`;
+
+test.each([
+  [
+    `unexpected status from HEAD request to https://mirror.test:5000/v2/b/manifests/${DIGEST}?ns=a.test: 401 Unauthorized`,
+    '401 Unauthorized from https://mirror.test:5000',
+  ],
+  ['pull access denied: no basic auth credentials', 'pull access denied: no basic auth credentials'],
+])('a failed pull is reported by its cause, without the digests: %#', (cause, expected) => {
+  const why = `Back-off pulling image ${IMAGE}: ErrImagePull: failed to pull and unpack image ${IMAGE}: failed to resolve reference ${IMAGE}: ${cause}`;
+
+  expect(faultsText([{ node: 'w-1', what: 'get images from a.test', why }])).toBe(
+    `pods on w-1 cannot get images from a.test (${expected})`,
+  );
 });

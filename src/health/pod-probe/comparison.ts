@@ -114,8 +114,15 @@ const MAX_FAULTS = 3;
 export function faultsText(faults: readonly Pick<ProbeFault, 'node' | 'what' | 'why'>[]): string {
   const texts = [...groupBy(faults, ({ what }) => what)].map(
     ([what, alike]) =>
-      `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}${alike[0].why === undefined ? '' : ` (${condenseMessage(alike[0].why)})`}`,
+      `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}${alike[0].why === undefined ? '' : ` (${condenseMessage(withoutImageNames(alike[0].why))})`}`,
   );
   const more = texts.length > MAX_FAULTS ? ` (and ${texts.length - MAX_FAULTS} more)` : '';
   return `${texts.slice(0, MAX_FAULTS).join('; ')}${more}`;
+}
+
+/** containerd repeats the image and its digest at each level of an error, and gives the cause last. The sentence already has the registry. */
+function withoutImageNames(error: string): string {
+  return error
+    .replace(/^.*failed to (?:pull and unpack image|resolve reference) "[^"]*": /s, '')
+    .replace(/^.*unexpected status from \w+ request to (https?:\/\/[^/\s]+)\S*: (\d{3}.*)$/s, '$2 from $1');
 }

@@ -61,6 +61,7 @@ export function condenseMessage(text: string): string {
   const line = text
     .replace(/^[IWEF]\d{4} [\d:.]+\s+\d+ [^\]]+\] /, '')
     .replace(/^"command failed" err="(.*)"\s*$/s, (_, error: string) => removeEscapes(error))
+    .replace(/^\{.*"msg":"command failed","err":"((?:[^"\\]|\\.)*).*$/s, (_, error: string) => removeEscapes(error))
     .replaceAll(/"(?:ts|caller)":(?:"[^"]*"|[\d.]+),?/g, '')
     .replaceAll(/\b(read|write) (udp|tcp) \S+?->/g, '$1 $2 ')
     .replaceAll(/\s+/g, ' ')

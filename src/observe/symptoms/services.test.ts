@@ -21,6 +21,10 @@ const CRASH = String.raw`Waiting|Error running Containerd(kubelet), going to res
 const EARLY = 'Waiting|Error running Process, going to restart forever: sandbox namespace not available yet';
 const STARTED = 'Running|Started task kubelet';
 
+const NOISE = '{"ts":1.5,"caller":"kubelet.go:9","msg":"Not starting PodCertificateRequest manager","v":0}';
+const crashAfterNoise = (line: string) =>
+  CRASH.replace(/last log .*/, `last log ${JSON.stringify(`${NOISE}\n${line}`)})`);
+
 test.each([
   ['between two starts', [CRASH, STARTED, CRASH], 'kubelet keeps crashing: "command failed"'],
   ['while it briefly runs', [CRASH, STARTED, CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
@@ -28,6 +32,16 @@ test.each([
     'with a quoted error',
     [CRASH, CRASH.replace('")', String.raw` err=\"bad value \\\"x\\\"\"")`)],
     'kubelet keeps crashing: bad value "x"',
+  ],
+  [
+    'with an unrelated line before its JSON error',
+    [CRASH, crashAfterNoise(JSON.stringify({ ts: 2.5, caller: 'run.go:72', msg: 'command failed', err: 'bad "x"' }))],
+    'kubelet keeps crashing: bad "x"',
+  ],
+  [
+    'with an unrelated line before its plain error',
+    [CRASH, crashAfterNoise('E0101 10:00:00.1 9 run.go:72] "command failed" err="bad sysctl"')],
+    'kubelet keeps crashing: bad sysctl',
   ],
   ['without a last log', [CRASH, CRASH.replace(/ \(last.*/, '')], 'kubelet keeps crashing: exit code 1'],
   ['when it has exited once', [STARTED, CRASH], undefined],

@@ -119,13 +119,21 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   const [, exit, lastLog] = CRASH.exec(crashes.at(-1) ?? '') ?? [];
   if (exit === undefined) return undefined;
 
-  const why = condenseMessage(removeEscapes(lastLog ?? '')) || condenseMessage(exit);
+  const why = condenseMessage(removeEscapes(fromLastWords(lastLog ?? ''))) || condenseMessage(exit);
   const refused = parseRefusal(removeEscapes(lastLog ?? ''));
 
   // A single failed start is no loop, unless the next one gets the same refused setting.
   if (crashes.length === 1 && refused === undefined) return undefined;
 
   return { kind: 'crash', service: id, message: `${crashLoopText(id)}: ${why}`, hint, ...(refused && { refused }) };
+}
+
+/** Talos quotes as many lines as fit into 512 bytes. Those before a Kubernetes component's "command failed" are unrelated. */
+function fromLastWords(quote: string): string {
+  const lines = quote.split(/(?<!\\)\\n/);
+  const last = lines.findLastIndex((line) => line.includes('command failed'));
+
+  return lines.slice(Math.max(0, last)).join(' ');
 }
 
 /**

@@ -10,6 +10,7 @@ import { laggingComponents, missingStaticPods } from '../../../observe/facts/not
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { openProblemSource, readEarlierIds, readNewCrashes, type Crash } from '../../../observe/symptoms/crashes.ts';
+import { kubeletErrors } from '../../../observe/symptoms/kubelet-log.ts';
 import { hintFor, readLog, type NodeProblem, type ProblemSource } from '../../../observe/symptoms/problem.ts';
 import { readPullProblems, readServiceProblems, serviceWaits } from '../../../observe/symptoms/services.ts';
 import { readPodProblems } from '../../../observe/symptoms/static-pods.ts';
@@ -210,8 +211,10 @@ export class BreakWatch {
         log = source && (await readLog(source, { id: component, tailLines: EVIDENCE_LINES }));
       });
 
+    const tail = (log ?? []).filter((line) => line.trim() !== '').slice(-EVIDENCE_LINES);
+    const lines = component === 'kubelet' ? kubeletErrors(tail) : tail;
+
     // Each restart repeats the lines of the one before, with other times.
-    const lines = (log ?? []).filter((line) => line.trim() !== '').slice(-EVIDENCE_LINES);
     const shapes = lines.map((line) => line.replaceAll(/\d+/g, '#'));
 
     return lines.filter((_, index) => shapes.lastIndexOf(shapes[index] ?? '') === index);
