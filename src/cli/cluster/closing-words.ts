@@ -38,7 +38,10 @@ export function withClosingWords(result: RunResult, screen: Screen): RunResult {
 }
 
 /** A failure has had its line when it happened. The hints come here, where the user looks for what to do next. */
-function forFailedSteps({ outcomes, error: ended, message, hint = '' }: RunResult): Words | undefined {
+function forFailedSteps({ exit, outcomes, heldEdits, error: ended, message, hint = '' }: RunResult): Words | undefined {
+  // An interrupted revert has changed the cluster since the failure, so the failure's hint may no longer work.
+  if (exit === 130 && heldEdits !== undefined) return undefined;
+
   const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? outcome : []));
   if (failures.length === 0) return undefined;
 
