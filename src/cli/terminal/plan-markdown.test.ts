@@ -59,3 +59,15 @@ test('differences that the plan leaves alone are listed without their values', (
   expect(text).toContain('changes are pending');
   expect(text).toContain('`w-1` is not changed: see `a*b`, @\u200Ball \\<b\\>\n\n- changed `v1alpha1 machine.token`');
 });
+
+test.each([
+  [{ severity: 'warning', stops: [step.id] }, 'stops the run'],
+  [{ severity: 'error' }, 'error'],
+  [{ severity: 'warning', rule: 'would-be-refused' }, 'error'],
+] as const)('a refused plan says so, and shows its error and hint: %j', (kind, label) => {
+  const finding = { rule: 'r' as never, message: 'port 4789 is closed', hint: 'Open it.', ...kind };
+
+  expect(renderPlanMarkdown({ ...plan, steps: [], findings: [finding] }, () => '')).toBe(
+    `### Plan for \`home\`: it has errors and cannot run\n\n- **${label}** \`port 4789 is closed\`\n  - \`Open it.\``,
+  );
+});

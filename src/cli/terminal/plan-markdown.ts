@@ -2,10 +2,12 @@
  * Formats a plan as Markdown for a pull request comment. Text from the file or machines goes in code spans, so that it cannot break the table
  * or @-mention anyone.
  */
+import { errorsOf, isError } from '../../app/views/plan-notes.ts';
 import { hasUnseenChanges } from '../../app/views/plan-outcomes.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { counted } from '../../base/plural.ts';
 import { pendingDifferences, type Plan, type Step } from '../../lifecycle/core/index.ts';
+import type { Finding } from '../../spec/finding.ts';
 
 /** Neutral labels: "removed" would suggest that the plan changes these settings. */
 const SIDES = { added: 'only in the file:', removed: 'only on the node:', changed: 'changed' } as const;
@@ -40,16 +42,23 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
       : [
           findings
             .map(
-              ({ severity, message, hint, stops }) =>
-                `- **${stops === undefined ? severity : 'stops the run'}** ${code(message)}${hint === undefined ? '' : `\n  - ${code(hint)}`}`,
+              (finding) =>
+                `- **${labelOf(plan, finding)}** ${code(finding.message)}${finding.hint === undefined ? '' : `\n  - ${code(finding.hint)}`}`,
             )
             .join('\n'),
         ]),
   ].join('\n\n');
 }
 
+function labelOf(plan: Plan, finding: Finding): string {
+  if (finding.stops !== undefined) return 'stops the run';
+
+  return isError(plan, finding) ? 'error' : finding.severity;
+}
+
 function titleWithoutSteps(plan: Plan): string {
   const differences = pendingDifferences(plan);
+  if (errorsOf(plan).length > 0) return 'it has errors and cannot run';
   if (hasUnseenChanges(plan)) return 'an encrypted file has changed';
   if (differences.some(({ confirm }) => confirm !== undefined)) return 'changes wait for your consent';
 
