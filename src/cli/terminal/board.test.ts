@@ -43,6 +43,21 @@ describe('progress of a run', () => {
     expect(lines[0]).toMatch(/^● cp-1  waiting for Talos to be installed +12 s$/);
   });
 
+  it('shows that the cluster works again after a revert, and no id of a step', () => {
+    const of = (step: string, body: EventBody): RunEvent => ({ ...event(2000, body), step });
+    const progress = play([
+      start,
+      of('probe-pods/first', { kind: 'step-failed', code: 'failed', message: 'no DNS' }),
+      event(2000, { kind: 'step-blocked', by: 'probe-pods/first' }, 'w-1'),
+      of('repeat/probe-pods/after', { kind: 'step-done', evidence: 'DNS works', tookMs: 1 }),
+    ]);
+
+    const text = renderBoard(progress, { now: 4000, columns: 100, rows: 10, colours }).join('\n');
+
+    expect(text).toMatch(/✓ cluster +the pod test passed after the revert/);
+    expect(text).not.toContain('probe-pods');
+  });
+
   it('fits the width and height of the terminal, and lists failures first', () => {
     const working = Array.from({ length: 20 }, (_, index) =>
       event(2000, { kind: 'step-started', description: `${index}`.repeat(30), expectedMs: 1 }, `worker-${index}`),
