@@ -64,10 +64,10 @@ test.each([
   [{ severity: 'warning', stops: [step.id] }, 'stops the run'],
   [{ severity: 'error' }, 'error'],
   [{ severity: 'warning', rule: 'would-be-refused' }, 'error'],
-] as const)('a refused plan says so, and shows its error and hint: %j', (kind, label) => {
+] as const)('a refused plan says so, and shows its error and hint once: %j', (kind, label) => {
   const finding = { rule: 'r' as never, message: 'port 4789 is closed', hint: 'Open it.', ...kind };
 
-  expect(renderPlanMarkdown({ ...plan, steps: [], findings: [finding] }, () => '')).toBe(
+  expect(renderPlanMarkdown({ ...plan, steps: [], findings: [finding, finding] }, () => '')).toBe(
     `### Plan for \`home\`: it has errors and cannot run\n\n- **${label}** \`port 4789 is closed\`\n  - \`Open it.\``,
   );
 });

@@ -37,17 +37,18 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
         ...own.map(({ document, path, change }) => `- ${SIDES[change]} ${code([document, path].join(' ').trim())}`),
       ].join('\n'),
     ),
-    ...(findings.length === 0
-      ? []
-      : [
-          findings
-            .map(
-              (finding) =>
-                `- **${labelOf(plan, finding)}** ${code(finding.message)}${finding.hint === undefined ? '' : `\n  - ${code(finding.hint)}`}`,
-            )
-            .join('\n'),
-        ]),
+    ...(findings.length === 0 ? [] : [findingList(plan)]),
   ].join('\n\n');
+}
+
+/** Findings that differ only in their node or step read the same, and are listed once. */
+function findingList(plan: Plan): string {
+  const items = plan.findings.map((finding) => {
+    const { message, hint } = finding;
+    return `- **${labelOf(plan, finding)}** ${code(message)}${hint === undefined ? '' : `\n  - ${code(hint)}`}`;
+  });
+
+  return [...new Set(items)].join('\n');
 }
 
 function labelOf(plan: Plan, finding: Finding): string {
