@@ -43,7 +43,7 @@ test('evictions in the last hour are still reported after the disk pressure ends
   expect(await judge([DISK, event('Pod', 'Pulling', 'Pulling image "big:1"', 4)])).toMatchObject({
     state: 'waiting',
     message: expect.stringMatching(
-      /^w-1 was low on disk within the last hour while it pulls big:1, attempted 4 times: .*larger disk/,
+      /^w-1 was low on disk within the last hour while it pulls big:1, attempted 4 times\. .*larger disk/,
     ),
   });
 });

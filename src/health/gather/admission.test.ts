@@ -13,7 +13,7 @@ const deployment = {
 };
 
 test.each([
-  ['a.test', 'error', 'does not answer'],
+  ['a.test', 'error', 'is unreachable'],
   ['other.test', 'warning', 'is gone'],
 ])("with the webhook %s, a controller's old refusal is the %s that it %s", async (name, severity, words) => {
   const lists: Record<string, object[]> = {
