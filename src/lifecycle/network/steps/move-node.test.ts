@@ -82,7 +82,7 @@ testJudge(moveNode, args, [
     'pending',
     'the record of the move',
   ],
-  ['all know it', seen(secure('cp-1', ...NEW, PEER, registered({ internalIps: [TO] }))), 'done', `runs at ${TO}`],
+  ['all know it', seen(secure('cp-1', ...NEW, PEER, registered({ internalIps: [TO] }))), 'done', `moved to ${TO}`],
   ['away', seen(away('cp-1')), 'pending', 'to answer'],
   ['in maintenance', seen(maintenance('cp-1')), 'failed', 'came up without its config'],
 ]);
