@@ -74,7 +74,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants, running?: str
       ...(repo === undefined ? [] : [repositorySecret({ ...wants, repo })]),
       ...pullSecrets.map(pullSecret),
     ],
-    next: `\`kubectl port-forward -n ${NAMESPACE} service/${server} 8443:443\` serves the Argo CD UI at https://localhost:8443, for the user admin; get the initial password with \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
+    next: `\`kubectl port-forward -n ${NAMESPACE} service/${server} 8443:443\` serves the Argo CD UI at https://localhost:8443. Log in as admin, and get the initial password with \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
   };
 }
 

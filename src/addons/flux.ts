@@ -22,7 +22,7 @@ export function fluxRecipe(cluster: Cluster, wants: FluxWants): Recipe {
     },
     objects: repo === undefined ? [] : syncObjects({ ...wants, repo }),
     secrets: secretsOf(wants),
-    next: '`kubectl get kustomizations,helmreleases -A` shows the state of Flux',
+    next: '`kubectl get kustomizations,helmreleases -A` shows the Flux sync status',
   };
 }
 

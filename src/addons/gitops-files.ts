@@ -47,11 +47,11 @@ export function addonFiles(
   return [
     {
       name: 'install.sh',
-      use: `the commands that install ${title}, in order; fill in the secrets`,
+      use: `the commands that install ${title}, in order (fill in the secrets first)`,
       text: `#!/bin/sh\nset -eu\n${steps.join('\n')}\n`,
     },
     ...(source.kind === 'chart'
-      ? [{ name: 'values.yaml', use: 'values of the chart', text: kubernetesYaml(source.values) }]
+      ? [{ name: 'values.yaml', use: 'the Helm values', text: kubernetesYaml(source.values) }]
       : []),
     ...(before.length === 0 ? [] : [{ name: 'namespace.yaml', use: 'the namespace', text: yaml(before) }]),
     ...(changes.length === 0 ? [] : [{ name: 'settings.yaml', use: 'additional settings', text: yaml(changes) }]),

@@ -247,7 +247,7 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('default-time-server'),
     severity: 'warning',
-    text: 'the default time server is queried over NTS: if TCP port 4460 is blocked, or the router intercepts NTP, the boot waits for time sync',
+    text: 'the default time server is now queried over NTS. If TCP port 4460 is blocked or the router intercepts NTP, the node stalls at boot waiting for time sync',
     before:
       'Unless DHCP or the platform provides a time server, set one in `network.timeservers`, which uses plain NTP.',
   },

@@ -54,7 +54,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       { why: 'UDP port 4011 of the boot server is closed', cure: 'Open the port in the firewall.' },
       {
-        why: 'The router calls itself a PXE server (option 60 "PXEClient") but is not one',
+        why: 'The router advertises itself as a PXE server (option 60 "PXEClient") but is not one',
         cure: 'Remove option 60 from the router’s DHCP settings.',
       },
       {

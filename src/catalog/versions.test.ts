@@ -58,7 +58,7 @@ test('each Talos minor has a Kubernetes range that includes its default version'
 
 test('a Kubernetes outside the range is an error, and only a warning for a Talos newer than the catalogue', () => {
   expect(lintKubernetes('v1.11.6', 'v1.35.0')).toMatchObject([
-    { severity: 'error', message: 'Talos v1.11.6 runs Kubernetes 1.29 to 1.34, not v1.35.0' },
+    { severity: 'error', message: 'Talos v1.11.6 supports Kubernetes 1.29 to 1.34, not v1.35.0' },
   ]);
   expect(lintKubernetes('v1.15.0', 'v1.38.1')).toEqual([]);
   expect(lintKubernetes(NEXT_TALOS, 'v1.99.0')).toMatchObject([{ severity: 'warning' }]);

@@ -130,7 +130,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
     {
       severity: range.isKnown && !isNewerThanCatalogue(talos) ? 'error' : 'warning',
       rule: 'kubernetes-outside-range',
-      message: `Talos ${tagOf(talos)} runs Kubernetes ${range.oldest} to ${range.newest}, not ${tagOf(kubernetes)}`,
+      message: `Talos ${tagOf(talos)} supports Kubernetes ${range.oldest} to ${range.newest}, not ${tagOf(kubernetes)}`,
       hint: range.default === undefined ? undefined : `This Talos version defaults to Kubernetes v${range.default}.`,
       source: 'https://docs.siderolabs.com/talos/latest/getting-started/support-matrix',
     },

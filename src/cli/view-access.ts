@@ -40,7 +40,7 @@ export function viewAccess(host: Host, flags: ViewFlags, { host: address }: List
       ? undefined
       : new IchorError(
           'refused',
-          `the web view is not served at ${address} without TLS: its token would cross the network in the clear`,
+          `refusing to serve the web view at ${address} without TLS, because the access token would be sent unencrypted`,
           {
             hint: 'Pass --tls-cert and --tls-key, or listen on 127.0.0.1 and use an SSH tunnel. Behind a proxy that terminates TLS, pass --insecure-http.',
           },

@@ -38,5 +38,5 @@ test('an extra Node fails one condition, and later conditions are still checked'
 
   expect(of('nodes-registered')).toMatchObject({ state: 'failed', message: 'not in the file: old-1' });
   expect(of('nodes-schedulable')).toMatchObject({ state: 'waiting', message: 'cordoned: w-1' });
-  expect(conditions.filter(({ message }) => message.includes('registered, and no others'))).toEqual([]);
+  expect(conditions.filter(({ message }) => message.includes('the registered nodes match'))).toEqual([]);
 });

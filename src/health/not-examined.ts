@@ -6,7 +6,7 @@ import { ONLY_WITH_FILE, SOURCE_TITLES } from './sources.ts';
 
 export function notExamined({ sources, accessFlags, nodes }: Evidence): readonly string[] {
   const withoutSmart = namesOf(nodes.filter(({ vitals }) => vitals?.smart?.length === 0));
-  const smart = `the disks' SMART status on ${nodesInProse(withoutSmart)} (it needs Talos 1.15 and a DiskSMARTConfig)`;
+  const smart = `SMART disk status on ${nodesInProse(withoutSmart)} (requires Talos 1.15 and a DiskSMARTConfig)`;
 
   return [
     ...(accessFlags === undefined ? [] : [ONLY_WITH_FILE]),

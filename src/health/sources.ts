@@ -24,4 +24,4 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
 };
 
 export const ONLY_WITH_FILE =
-  'the intended nodes, versions, images and settings, power and backups (these need a cluster file)';
+  'power, backups, and whether nodes, versions, images and settings are as intended (these checks need a cluster file)';

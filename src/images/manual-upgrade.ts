@@ -19,7 +19,7 @@ export function manualUpgradeText(cluster: Cluster, nodes: readonly NodeSpec[], 
   for (const hop of hops) {
     const { oldest, newest } = kubernetesRange(hop);
     const command = `talosctl upgrade --nodes ADDRESS${upgradeKeepsData(running) ? '' : ' --preserve'}`;
-    lines.push(`${hop}, which runs Kubernetes ${oldest} to ${newest}`);
+    lines.push(`${hop}, which supports Kubernetes ${oldest} to ${newest}`);
     for (const [installer, group] of groupBy(nodes, (node) => installerAt(cluster, node, hop)))
       lines.push(`  ${group.map(({ name }) => name).join(', ')}: ${command} --image ${installer}`);
     running = hop;

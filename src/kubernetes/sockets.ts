@@ -41,7 +41,7 @@ export function openSockets(
   const dial = (): SocketAddress => {
     const address = dialer.dial(target.host, target.port);
     if (address !== undefined) return address;
-    throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing listens at that address`);
+    throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing is listening at that address`);
   };
   const clients = new Map<string, HttpClient>();
   const clientFor = (address: SocketAddress): HttpClient => {

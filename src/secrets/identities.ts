@@ -59,7 +59,7 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
 
 /** The hint for a file that none of the keys opens. A running cluster still holds its secrets, so a lost key has a way back. */
 export function missingKeyHint({ looked }: Pick<Identities, 'looked'>): string {
-  return `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with its private key. If that key is lost, run \`ichor import cluster --own-key\` in an empty directory. With an admin talosconfig, it recovers the secrets of a running cluster (docs/guide/secrets.md).`;
+  return `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file that contains the private key. If the key is lost but you have an admin talosconfig, run \`ichor import cluster --own-key\` in an empty directory to recover the secrets from the running cluster (see docs/guide/secrets.md).`;
 }
 
 /** The key file that sops reads. New keys are saved there. */

@@ -160,7 +160,7 @@ test('Kubernetes is upgraded without a reboot, and the plan names the manifests 
 
   const said = await ichor(0, 'apply --yes');
 
-  expect(said).toMatch(/updates these objects from the Talos manifests: .*kube-proxy/);
+  expect(said).toMatch(/will update these objects from the Talos manifests: .*kube-proxy/);
   expect(new Set((await nodes()).map(({ kubeletVersion }) => kubeletVersion))).toEqual(new Set(['v1.36.3']));
   expect(await calls('Reboot')).toEqual(reboots);
 });

@@ -43,11 +43,11 @@ test.runIf(canMakeTerminal())(
       return { code, screen };
     };
 
-    const stopped = await converse(['Name of the cluster', ENTER], ['cp-1', CTRL_C]);
+    const stopped = await converse(['Cluster name', ENTER], ['cp-1', CTRL_C]);
     expect([stopped.code, existsSync(sandbox.path('cluster.yaml'))], stopped.screen).toEqual([130, false]);
 
     const { code, screen } = await converse(
-      ['Name of the cluster', `attic${ENTER}`],
+      ['Cluster name', `attic${ENTER}`],
       ['cp-1', DOWN + DOWN + ENTER],
       ['Name', `anna${ENTER}`],
       ...['anna', 'cp-1', 'cp-2', 'Gateway', 'Name servers'].map((question) => [question, ENTER] as const),
@@ -55,7 +55,7 @@ test.runIf(canMakeTerminal())(
       ['10.0.5.10 is outside', `10.0.4.10${ENTER}`],
       ['VIP', ENTER],
       ['Pod network', DOWN + ENTER],
-      ['Data volume', ENTER],
+      ['Create a data volume', ENTER],
       ['S3 bucket', ENTER],
       ['URL of an empty Git repository', `https://git.example/ops${ENTER}`],
       ['Token', `q7x2-k9v4${ENTER}`],

@@ -67,7 +67,7 @@ export function givesUpQuorum({ plan }: RunResult): boolean {
   return (
     plan?.steps.some(({ args }) => args['endsCluster'] === true) === true ||
     plan?.consents?.some(({ loss }) =>
-      /is the only control plane: |last copy|all control planes reboot at once/.test(loss),
+      /is the only control plane(: |, so etcd and )|last copy|all control planes reboot at once/.test(loss),
     ) === true
   );
 }

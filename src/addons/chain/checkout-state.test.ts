@@ -27,7 +27,7 @@ test.each<[string, Partial<SyncedRevision>[], object]>([
   ['an old tag beside the branch', [{ commit: 'included' }, { commit: 'absent' }], { kind: 'behind' }],
   ['only unknown commits', [{ url: 'other', commit: 'absent' }, { commit: 'absent' }], { kind: 'behind' }],
   ['an OCI artifact beside Git', [{ url: 'other' }, { commit: 'included' }], { kind: 'current' }],
-  ['an OCI artifact', [{}], { kind: 'unknown', why: expect.stringContaining('no Git commit') }],
+  ['an OCI artifact', [{}], { kind: 'unknown', why: expect.stringContaining('not a Git commit') }],
   ['a commit that the clone cannot place', [{ commit: 'cut' }], { kind: 'unknown', why: 'the clone is shallow' }],
   ['nothing', [], { kind: 'unknown' }],
 ])('a checkout is judged against a cluster that has synced %s', (_, roots, expected) => {

@@ -16,7 +16,7 @@ export function checkoutState(history: Pick<GitHistory, 'ancestry'>, synced: rea
   if (answers.length === 0) {
     const [first] = synced;
     const why = first
-      ? `${first.object} reports no Git commit, but ${first.revision}`
+      ? `${first.object} reports the revision ${first.revision}, which is not a Git commit`
       : 'the cluster has synced nothing';
     return { kind: 'unknown', why };
   }

@@ -107,7 +107,7 @@ function referencedSecretRecipe(secret: ReferencedSecret, toolNamespace: string)
 
 function crdsRecipe(item: BootstrapChart): Recipe {
   const name = `crds-${item.name}`;
-  return { name, product: name, title: `the CRD set of ${item.name}`, ...chartFields(item, 'crds') };
+  return { name, product: name, title: `the CRD bundle from ${item.name}`, ...chartFields(item, 'crds') };
 }
 
 function releaseRecipe(item: BootstrapChart): Recipe {

@@ -48,7 +48,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   const claimed = await prepareObjects(upgrade, place, run);
   await recoverFailedRelease(chartRequest, place, run);
   const revision = ((await readHelmHistory(server, place, { signal })).at(-1)?.revision ?? 0) + 1;
-  report(`Helm is installing revision ${revision} of the release ${place.namespace}/${place.name}`);
+  report(`installing Helm release ${place.namespace}/${place.name} (revision ${revision})`);
   const labels = { [RECORDS.revision.name]: String(revision), [RECORD_FIELDS.digest]: upgrade.digest };
   await helm(upgradeCommand(chartRequest, labels), session, signal);
   const release = runningRevision(await readHelmHistory(server, place, { signal }));

@@ -17,7 +17,7 @@ import { clientFindings, knownSecretFindings, shortList, unknownKeyFindings } fr
 
 export interface HistoryRequest {
   readonly secrets: readonly KnownSecret[];
-  /** Also finds keys and tokens by their shape, which needs no known secret. */
+  /** Also finds anything that looks like a key or token, which needs no known secret. */
   readonly byShape: boolean;
 }
 
@@ -78,11 +78,11 @@ export async function searchHistory(
 
 export function searchedHistoryText({ versions, secrets, sources }: SearchedHistory, byShape: boolean): string {
   const targets = [
-    ...(secrets === 0 ? [] : [`${counted(secrets, 'secret')} of ${shortList(sources)}`]),
-    ...(byShape ? ['keys and tokens by their shape'] : []),
+    ...(secrets === 0 ? [] : [`${counted(secrets, 'secret')} (from ${shortList(sources)})`]),
+    ...(byShape ? ['anything that looks like a key or token'] : []),
   ];
 
-  return `Searched the history of all branches and tags (${counted(versions, 'file version')}) for ${targets.join(', and for ')}.`;
+  return `Searched the history of all branches and tags (${counted(versions, 'file version')}) for ${targets.join(' and for ')}.`;
 }
 
 interface Sighting<Found> {

@@ -34,6 +34,6 @@ export async function ownRecipient(host: Host): Promise<string> {
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Point SOPS_AGE_KEY_FILE to a writable path.' });
   if (!(await createPrivateFile(path, `# public key: ${recipient}\n${identity}\n`))) throw unusable;
 
-  host.say(`Created an age key: ${path}. Back it up now: without it you lose access to the cluster.`);
+  host.say(`Created an age key: ${path}. Back it up now. If you lose this key, you lose access to the cluster.`);
   return recipient;
 }

@@ -25,15 +25,15 @@ export async function reportRemainingAccess(host: Host, file: string, removed: r
 
   const ways = [
     ...rules.map((one) => `a rule in ${one}: delete the key there`),
-    ...(others.length > 0 ? [`${others.join(', ')}: run \`ichor secrets recipients FILE\` for each`] : []),
+    ...(others.length > 0 ? [`${others.join(', ')}: run \`ichor secrets recipients FILE\` on each file listed`] : []),
     ...(await Promise.all(clusters.map((cluster) => waysInto(host, cluster, removed)))).flat(),
     ...unread.map((one) => `perhaps Flux's key or \`backup.recipients\` of ${one}, which does not load`),
   ];
   host.say(
-    `Removed ${removed.join(', ')}. Earlier commits and backups still open with a removed key, so replace the secrets themselves (docs/guide/secrets.md).`,
+    `Removed ${removed.join(', ')}. A removed key can still decrypt earlier commits and backups, so rotate the secrets themselves too (see docs/guide/secrets.md).`,
   );
   if (ways.length > 0)
-    sayWarning(host, `a removed key still has access through\n${ways.map((way) => `  - ${way}`).join('\n')}`);
+    sayWarning(host, `a removed key still has access through:\n${ways.map((way) => `  - ${way}`).join('\n')}`);
 }
 
 async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]): Promise<readonly string[]> {
@@ -42,7 +42,7 @@ async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]
 
   // Removing Flux' own key is a step of its replacement.
   if (places.length > 0 && !removed.every((key) => recipients.includes(key)))
-    ways.push(`Flux's key in ${places.join(', ')}: replace it if the removed key could ever read that file`);
+    ways.push(`Flux's key in ${places.join(', ')}: replace it if the removed key ever had access to that file`);
   if (cluster.backup?.recipients?.some((key) => removed.includes(key)))
     ways.push(`\`backup.recipients\` of ${cluster.file}: delete the key there`);
 

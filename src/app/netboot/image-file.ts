@@ -33,7 +33,7 @@ export function createImageFetcher(deps: ImageFetcherDeps): FetchImage {
     inform(`Downloading ${url}`);
     const file = await cache.get({ url, signal, onProgress, checksum });
     if (checksum === undefined)
-      inform('This factory publishes no checksums: only size, type and structure of the file were checked.');
+      inform('This factory publishes no checksums, so Ichor checked only the size, type and structure of the file.');
 
     return file;
   };

@@ -31,7 +31,7 @@ async function prepare({ wants, access, kind = 'apply-config' }: Asked): Promise
 
 test('the factory is contacted only for steps that make a machine pull its image', async () => {
   expect(await prepare({ kind: 'join-etcd' })).toBe('');
-  expect(await prepare({ kind: 'upgrade' })).toContain('factory.talos.dev accepted the schematic of cp-1:');
+  expect(await prepare({ kind: 'upgrade' })).toContain('factory.talos.dev accepted the schematic for cp-1:');
 });
 
 test("without a terminal, publishing an address needs `--confirm` with the factory's host, and the address is not printed", async () => {
@@ -51,7 +51,7 @@ test("without a terminal, publishing an address needs `--confirm` with the facto
   });
   expect(String(refused)).not.toContain('10.0.4.7');
   expect(told).toContain('`ichor apply` will ask you first');
-  expect(published).toContain('accepted the schematic of cp-1:');
+  expect(published).toContain('accepted the schematic for cp-1:');
 });
 
 test('if the factory is unreachable, the hint shows how to submit the schematic elsewhere and continue', async () => {

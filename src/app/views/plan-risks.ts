@@ -255,7 +255,7 @@ function outagesOf(input: PlanViewInput): Outages {
     const isRemoved = names.every((name) =>
       plan.steps.some((step) => step.node === name && traitsOf(step).deletesNode),
     );
-    if (ms === Infinity && isRemoved) return { nodes: names, when: 'for good' };
+    if (ms === Infinity && isRemoved) return { nodes: names, when: 'permanently' };
 
     const when =
       ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;

@@ -35,7 +35,7 @@ export const AMD_GPU: FeatureDefinition = {
       ? [
           {
             name: 'values.yaml',
-            use: `values of the chart ${OPERATOR.name} from ${OPERATOR.repository}`,
+            use: `Helm values for the ${OPERATOR.name} chart from ${OPERATOR.repository}`,
             document: OPERATOR_VALUES,
           },
         ]

@@ -98,7 +98,7 @@ export const LOG_SHIPPING: FeatureDefinition = {
             message: 'logs are sent without encryption or authentication, so use a trusted network',
           },
         ],
-  checks: () => [{ kind: 'unseen', what: 'that the collector receives logs from every node' }],
+  checks: () => [{ kind: 'unseen', what: 'the collector should receive logs from every node' }],
   removal: ['Remove the feature from the cluster file.'],
   source: `${GUIDES}/talos/latest/configure-your-talos-cluster/logging-and-telemetry/logging`,
 };

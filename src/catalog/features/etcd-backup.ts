@@ -43,7 +43,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   checks: (use) => [
     {
       kind: 'unseen',
-      what: `that the job in namespace ${namespaceOf(use)} uploads backups: \`backup.maxAge\` watches the bucket, and \`ichor restore --rehearse\` verifies a backup`,
+      what: `the job in namespace ${namespaceOf(use)} should upload backups. \`backup.maxAge\` watches the bucket, and \`ichor restore --rehearse\` verifies a backup`,
     },
   ],
   addon: ([use]) => addonOf(use),

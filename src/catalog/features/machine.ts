@@ -32,9 +32,7 @@ export const NUT_CLIENT: FeatureDefinition = {
       }),
     ],
   }),
-  checks: () => [
-    { kind: 'unseen', what: 'that the UPS is on line, which its log shows: ichor logs NODE ext-nut-client' },
-  ],
+  checks: () => [{ kind: 'unseen', what: 'the UPS should be reported as online in `ichor logs NODE ext-nut-client`' }],
   removal: ['Remove the feature; an upgrade removes the extension, and then its config document goes.'],
   notes: ['SHUTDOWNCMD is /sbin/poweroff, the only shutdown command on Talos.'],
   source: `${EXTENSIONS}/power/nut-client`,
@@ -58,7 +56,7 @@ export const QEMU_GUEST_AGENT: FeatureDefinition = {
   title: 'QEMU guest agent',
   options: {},
   image: () => ({ extensions: ['qemu-guest-agent'] }),
-  checks: () => [{ kind: 'unseen', what: 'that the hypervisor shows the machine’s addresses' }],
+  checks: () => [{ kind: 'unseen', what: 'the hypervisor should show the machine’s addresses' }],
   removal: ['An upgrade removes the extension.'],
   notes: ['The agent device of the VM must be switched on: without it the service waits for ever.'],
   source: `${EXTENSIONS}/guest-agents/qemu-guest-agent`,
@@ -146,9 +144,7 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
         hint: `Write \`${name}: [https://mirror.example]\`.`,
         option: 'mirrors',
       })),
-  checks: () => [
-    { kind: 'unseen', what: 'that images are pulled through the mirrors, which the log of each mirror shows' },
-  ],
+  checks: () => [{ kind: 'unseen', what: 'image pulls should appear in each mirror’s log' }],
   removal: ['The config documents are removed: images come from their own registries again.'],
   notes: [
     'A mirror that lives in the cluster cannot serve the images that the cluster needs to come up: leave skipFallback off.',

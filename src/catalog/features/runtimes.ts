@@ -42,7 +42,7 @@ export const GVISOR: FeatureDefinition = {
   image: () => ({ extensions: ['gvisor'], sysctls: { 'user.max_user_namespaces': '11255' } }),
   checks: () => [
     { kind: 'runtime-class', handler: 'runsc' },
-    { kind: 'unseen', what: 'that dmesg in a pod of the RuntimeClass prints gVisor’s own text' },
+    { kind: 'unseen', what: 'in a pod that uses this RuntimeClass, `dmesg` should print gVisor’s boot messages' },
   ],
   manifests: (use) => [runtimeClass({ feature: 'gvisor', name: 'gvisor', handler: 'runsc' }, use)],
   config: (use) => ({ documents: featureNodeLabels('gvisor', use) }),

@@ -59,7 +59,7 @@ export const TAILSCALE: FeatureDefinition = {
     ...(cluster.subnet === undefined ? [] : [{ kind: 'node-address', range: cluster.subnet } as const]),
     ...(textsOption(options, 'routes').length === 0
       ? []
-      : [{ kind: 'unseen', what: 'that the routes are approved in the tailnet, not only advertised' } as const]),
+      : [{ kind: 'unseen', what: 'the advertised routes should be approved in the tailnet' } as const]),
   ],
   addon: tailnetAddon,
   removal: [

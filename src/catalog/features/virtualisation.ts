@@ -7,7 +7,7 @@ import type { FeatureRemark, FeatureUse } from './feature.ts';
 export const KVM: Probe = { kind: 'file', path: '/dev/kvm' };
 export const OTHER_KERNEL: Probe = {
   kind: 'unseen',
-  what: 'that uname -r in a pod of the RuntimeClass differs from the node’s kernel',
+  what: 'in a pod that uses this RuntimeClass, `uname -r` should show a different kernel than the node’s',
 };
 
 export function ownKernelProof(runtimeClassName: string): FeatureProof {

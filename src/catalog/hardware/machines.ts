@@ -24,7 +24,7 @@ const pciDevice = (vendor: string, classes?: readonly string[]): Probe => ({
   vendor,
   classes,
 });
-const MICROCODE: Probe = { kind: 'kernel-log', says: 'the microcode’s revision', pattern: 'microcode: ' };
+const MICROCODE: Probe = { kind: 'kernel-log', says: 'the microcode revision', pattern: 'microcode: ' };
 const RENDER_NODE: Probe = { kind: 'file', path: '/dev/dri/renderD128' };
 const AMD_GPU_CHECKS: readonly Probe[] = [
   { kind: 'pci-driver', vendor: '1002', driver: 'amdgpu' },

@@ -91,7 +91,7 @@ export function missingDeviceText({ vendor, classes }: PciProbe): string {
 export function describeProbe(probe: Probe): string {
   switch (probe.kind) {
     case 'extension':
-      return `the extension ${probe.name} is on the node`;
+      return `the ${probe.name} extension is installed`;
     case 'service':
       return `${probe.id} is Running${sinceSuffix(probe.since)}`;
     case 'kernel-module':
@@ -105,7 +105,7 @@ export function describeProbe(probe: Probe): string {
     case 'file-content':
       return `${probe.path} says ${probe.content}`;
     case 'watchdog':
-      return `${probe.device} is active, and resets the machine if Talos hangs for ${probe.timeout}`;
+      return `${probe.device} is active and reboots the machine if Talos stops responding for ${probe.timeout}`;
     case 'pci-driver':
       return `a PCI device of vendor ${probe.vendor} ${probe.driver === undefined ? 'exists' : `is bound to the driver ${probe.driver}`}`;
     case 'link':
@@ -137,7 +137,7 @@ export function describeProbe(probe: Probe): string {
     case 'pods':
       return `pods ${probe.selector} are Running`;
     case 'unseen':
-      return `not verified by Ichor: ${probe.what}`;
+      return `check this yourself: ${probe.what}`;
   }
 }
 

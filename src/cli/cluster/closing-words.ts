@@ -82,7 +82,7 @@ function forMissingConsents({ required, tokens }: MissingConsents, shown: ShownP
 
   const toCopy = consentsToCopy(tokens);
   const flags = confirmText(toCopy, lacksApproval ? '--yes' : '');
-  const lead = ways.length === 0 ? 'To give it' : 'To continue anyway';
+  const lead = ways.length === 0 ? 'To confirm' : 'To continue anyway';
   const last = toCopy.length === 0 ? [] : [`${lead}, run the command again with ${flags}.`];
 
   return { message: 'the plan needs your consent', hint: [...ways, ...last].join(' ') || undefined };

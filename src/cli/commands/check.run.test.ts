@@ -234,10 +234,10 @@ ${node('w-1', 121, `${disk}, image: { extensions: [iscsi-tools] }`)}
   const upgrade = 'talosctl upgrade --nodes ADDRESS --image factory.talos.dev/metal-installer';
   const withIscsi = 'c9078f9419961640c712a8bf2bb9174933dfcf1da383fd8ea2b7dc21493f8bac';
   expect(lines?.slice(1, -2)).toEqual([
-    'v1.10.9, which runs Kubernetes 1.28 to 1.33',
+    'v1.10.9, which supports Kubernetes 1.28 to 1.33',
     `cp-1: ${upgrade}/${PLAIN}:v1.10.9`,
     `w-1: ${upgrade}/${withIscsi}:v1.10.9`,
-    'v1.11.6, which runs Kubernetes 1.29 to 1.34',
+    'v1.11.6, which supports Kubernetes 1.29 to 1.34',
     `cp-1: ${upgrade}/${PLAIN}:v1.11.6`,
     `w-1: ${upgrade}/${withIscsi}:v1.11.6`,
   ]);

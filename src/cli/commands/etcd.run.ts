@@ -53,7 +53,7 @@ export async function runEtcdAlarms(this: IchorContext, flags: AlarmsFlags): Pro
 
   const alarms = alarmsOf((await readMembers(this, flags)).answers);
   if (flags.output === 'json') printJson(this, { alarms });
-  else printProse(this, alarms.length === 0 ? 'etcd has no alarm.' : alarms.map(alarmText).join('\n\n'));
+  else printProse(this, alarms.length === 0 ? 'etcd has no alarms.' : alarms.map(alarmText).join('\n\n'));
   if (alarms.length > 0) throw new Exit(3);
 }
 

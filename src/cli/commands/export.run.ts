@@ -38,7 +38,7 @@ export async function runExport(this: IchorContext, flags: ExportFlags): Promise
 
   print(
     this,
-    `Wrote ${counted(rendered.length, 'config')} and README.md to ${flags.to}. ${plural(rendered.length, 'It holds', 'They hold')} the secrets of ${cluster.name}, so do not commit ${plural(rendered.length, 'it', 'them')}.`,
+    `Wrote ${counted(rendered.length, 'config')} and README.md to ${flags.to}. ${plural(rendered.length, 'The config contains', 'The configs contain')} the cluster's secrets, so do not commit ${plural(rendered.length, 'it', 'them')}.`,
   );
 }
 

@@ -78,7 +78,7 @@ function rightsText({ user, groups }: NonNullable<KubeconfigOptions['subject']>)
     return `warning: the group system:masters gives ${user} all rights, whatever RBAC says`;
   const [group] = groups;
   const whom = group === undefined ? `--user ${shellWord(user)}` : `--group ${shellWord(group)}`;
-  return `${user} has only the rights that RBAC gives it. To let it read:\n  kubectl create clusterrolebinding ${shellWord(`${group ?? user}-view`)} --clusterrole view ${whom}`;
+  return `${user} has only the permissions granted through RBAC. To grant read access, run:\n  kubectl create clusterrolebinding ${shellWord(`${group ?? user}-view`)} --clusterrole view ${whom}`;
 }
 
 /** One entry per control plane's API server, all with the same certificate. */
@@ -133,6 +133,6 @@ function reportMerged(
   if (output === 'json') return printJson(context, { file: path, context: name, change });
   say(
     context,
-    `${path}: context ${name} ${change}; ${isActivated ? 'it is the current one now' : `select it with --context ${shellWord(name)}`}.`,
+    `${path}: context ${name} ${change}. ${isActivated ? 'It is now the current context' : `Select it with --context ${shellWord(name)}`}.`,
   );
 }

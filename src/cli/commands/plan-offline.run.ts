@@ -51,7 +51,7 @@ const DRAIN_UNCHECKED_NOTICE = {
   severity: 'notice',
   rule: 'drain-unknown',
   message:
-    'pods, PodDisruptionBudgets, storage and staged configs were not checked. Plan against the cluster to see what would block a drain',
+    'pods, PodDisruptionBudgets, storage and staged configs were not checked. Run the plan against the live cluster to see what would block a drain',
 } as const;
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
@@ -128,8 +128,8 @@ function changedSopsFindings(context: IchorContext, { since, until }: PlanFlags,
     .filter(hasChanged)
     .map((file) => ({
       ...byRule('sops-file-changed'),
-      message: `${file} has changed since ${since}, and an offline plan cannot see how`,
-      hint: 'Run `ichor plan` with the key against the cluster: a new value may restart a service or reboot a node.',
+      message: `${file} has changed since ${since}, but an offline plan cannot decrypt it to see what changed`,
+      hint: 'A changed value may restart a service or reboot a node. To find out, run `ichor plan` with the decryption key and access to the cluster.',
     }));
 }
 

@@ -9,7 +9,7 @@ import { renderShortFindings } from '../terminal/findings.ts';
 export function withUncheckedSync(conditions: readonly Condition[]): readonly Condition[] {
   return conditions.map((one): Condition =>
     one.name === gitOps.name && one.state === 'succeeded'
-      ? { ...one, state: 'skipped', message: 'a simulated cluster deploys nothing from Git', evidence: [] }
+      ? { ...one, state: 'skipped', message: 'a simulated cluster does not deploy from Git', evidence: [] }
       : one,
   );
 }

@@ -301,7 +301,7 @@ function printSimulationNotice(context: IchorContext, cluster: Cluster, flags: R
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
     context,
-    `SIMULATED: ${counted(names.length, 'machine')} (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are generated for this run and discarded.\n`,
+    `SIMULATED: ${counted(names.length, 'machine')} (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated too, so no schematic is uploaded. Nothing on your network is touched. The run uses throwaway secrets.\n`,
   );
 }
 
@@ -333,7 +333,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   const left = [
     'firmware and boot media',
     'image downloads',
-    'your disks, network cards and drivers (the simulated ones were made to fit the file, so its selectors and sizes are not verified)',
+    'your disks, network cards and drivers (the simulated hardware is derived from the cluster file, so your selectors and sizes are not verified)',
     ...unsimulatedStorage(cluster),
   ];
 
@@ -355,7 +355,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   if (cluster.gitops !== undefined) left.push('the sync from your Git repository');
   say(
     context,
-    `\nThat was SIMULATED: no machine and nothing on your network was touched. Not rehearsed: ${left.join(', ')}.`,
+    `\nThat was SIMULATED: your machines and your network were not touched. Not rehearsed: ${left.join(', ')}.`,
   );
   say(context, nextCommandsText(cluster.file));
 }
@@ -366,5 +366,5 @@ export function nextCommandsText(filePath: string): string {
   const real = /(^|\/)examples\/[^/]+\/cluster\.yaml$/.test(filePath)
     ? 'ichor init --discover  # finds your own machines'
     : `ichor plan --file ${file}  # reads the real machines`;
-  return `Next:\n  ichor rehearse ${file} --ui  # the same in a browser\n  ${real}`;
+  return `Next:\n  ichor rehearse ${file} --ui  # rehearse in a browser\n  ${real}`;
 }

@@ -43,7 +43,7 @@ async function removeFromFile(
   const file = where?.file ?? cluster.file;
   const path = resolve(context.cwd, file);
   await replaceFile(path, removeNode(readTextFile(path, file), node));
-  say(context, `${file}: ${node} was removed.`);
+  say(context, `Removed ${node} from ${file}.`);
   const { findings } = await loadFile(context, cluster.file);
 
   // A feature or a patch may still name the node.

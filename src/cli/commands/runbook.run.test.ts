@@ -88,5 +88,5 @@ test.each([
 
   const page = await run(`${METAL}, ${power}`, 'runbook', 'box');
 
-  expect(page.includes('- Power on when the power returns')).toBe(acRestore);
+  expect(page.includes('- Power on automatically after a power outage')).toBe(acRestore);
 });

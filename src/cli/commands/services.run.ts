@@ -42,7 +42,7 @@ function renderServices(services: readonly ServiceInfo[]): string {
     const since = events.at(-1)?.atMs;
     return [id, state, health === 'unknown' ? '-' : health, since === undefined ? '-' : renderTime(since), message];
   });
-  return renderTable(['SERVICE', 'STATE', 'HEALTH', 'SINCE', 'LAST WORD'], rows);
+  return renderTable(['SERVICE', 'STATE', 'HEALTH', 'SINCE', 'LAST EVENT'], rows);
 }
 
 function renderServiceHistory({ events }: ServiceInfo): string {

@@ -167,7 +167,7 @@ describe('the command line', () => {
     const files = readdirSync(own.path());
     own.remove();
     expect(made.code, made.stderr).toBe(0);
-    expect(made.stderr).not.toContain('Add it to the cluster file');
+    expect(made.stderr).not.toContain('Add `secrets:');
     expect(files).toContain('talsecret.yaml');
     expect(files).not.toContain('secrets.sops.yaml');
   });

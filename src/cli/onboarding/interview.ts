@@ -49,7 +49,7 @@ export async function reviewCluster(interview: Interview, proposed: ClusterPropo
 }
 
 async function askName({ prompts }: Interview, { name }: ClusterProposal): Answer {
-  return { name: await ask(prompts, 'Name of the cluster', name, nameProblem) };
+  return { name: await ask(prompts, 'Cluster name', name, nameProblem) };
 }
 
 /** The next machine takes the place of a control plane that was skipped or made a worker. */
@@ -120,7 +120,7 @@ async function askAddresses({ prompts, isInUse, firstAddress = KEEP }: Interview
   const names = nodesToNumber(proposal).map(({ name }) => name);
   if (names.length === 0) return {};
 
-  const question = `First static address for ${nodeNames(names)}, outside your DHCP pool; or "${KEEP}" for the current addresses`;
+  const question = `First static address for ${nodeNames(names)}, outside your DHCP pool (or "${KEEP}" to use the current addresses)`;
   const first = await ask(prompts, question, firstAddress, (text) =>
     text === KEEP ? undefined : numberingProblem(text, proposal, isInUse),
   );
@@ -133,7 +133,7 @@ async function askVip({ prompts, isInUse }: Interview, proposal: ClusterProposal
   let proposed = proposal.vip;
   for (const ip of planesAmong(proposal.nodes).length > 1 ? vipCandidates(proposal.subnet) : [])
     if (proposed === undefined && (await addressProblem(ip, space)) === undefined) proposed = ip;
-  const question = `VIP for the Kubernetes API, outside your DHCP pool; or "${NONE}"`;
+  const question = `VIP for the Kubernetes API, outside your DHCP pool (or "${NONE}")`;
   const vip = await ask(prompts, question, proposed ?? NONE, (ip) =>
     ip === NONE ? undefined : addressProblem(ip, space),
   );
@@ -150,7 +150,7 @@ const CNIS: readonly (readonly [label: string, name: CniName])[] = [
 
 async function askCni({ prompts }: Interview, { cni }: ClusterProposal): Answer {
   const options = [...CNIS.filter(([, name]) => name === cni), ...CNIS.filter(([, name]) => name !== cni)];
-  return { cni: await prompts.select('Pod network (CNI). It is hard to change later', options) };
+  return { cni: await prompts.select('Pod network (CNI). This is hard to change later', options) };
 }
 
 type VolumeOption = readonly [label: string, place: DataVolumePlace];
@@ -162,7 +162,7 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
   if (onInstallDisk === undefined && onSecondDisk === undefined) return { dataVolumes: undefined };
 
   const none: VolumeOption = [
-    'No: store data on another disk, or on the Talos partition, which a restore erases',
+    'No: store data on another disk, or on the Talos partition (which is erased during a restore)',
     'none',
   ];
   const offered = onInstallDisk === undefined ? [none, onSecondDisk] : [onInstallDisk, onSecondDisk, none];
@@ -177,8 +177,8 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
   const names = nodeNames(nodes.map(({ name }) => name));
   const question =
     onSecondDisk === undefined
-      ? `Data volume on the install disk of ${names}. Adding it later requires a wipe`
-      : `Data volume for ${names}${onInstallDisk === undefined ? '' : '. Adding it to the install disk later requires a wipe'}`;
+      ? `Create a data volume on the install disk of ${names}? Adding one later requires a wipe`
+      : `Create a data volume for ${names}?${onInstallDisk === undefined ? '' : ' Adding one to the install disk later requires a wipe'}`;
 
   return { dataVolumes: await prompts.select(question, options) };
 }

@@ -94,10 +94,10 @@ export function diskNotes(...nodes: readonly NodeProposal[]): readonly string[] 
 }
 
 function overwriteNote(name: string, disk: ObservedDisk): string {
-  const place = `${disk.devPath} of ${name}`;
+  const place = `${disk.devPath} on ${name}`;
   const content = contentText(disk);
   if (content === '') return `${place} has no recognised data. \`ichor apply\` will overwrite it.`;
-  return `The install erases ${content} on ${place}. \`ichor apply\` asks first.`;
+  return `The install erases ${content} from ${place}. \`ichor apply\` asks first.`;
 }
 
 /** Warns of machines that are too small for their roles. A container reports the memory of its host. */
@@ -132,4 +132,4 @@ export function keepsAddress({ address, machine }: NodeProposal): boolean {
 }
 
 export const DHCP_NOTE =
-  'The addresses become static. If they came from DHCP, reserve them on the DHCP server, or exclude them from its pool.';
+  'These addresses will become static. If they came from DHCP, reserve them or exclude them from the DHCP pool.';

@@ -83,7 +83,7 @@ async function readToken(context: IchorContext, file: string): Promise<string> {
 /** Offers a repository. Undefined if the person wants none. */
 export async function askSource(context: IchorContext, prompts: Prompts): Promise<GitSource | undefined> {
   let source: GitSource | undefined;
-  const question = `URL of an empty Git repository, to get Flux and a first application; or "${NONE}"`;
+  const question = `URL of an empty Git repository to set up with Flux and a sample application (or "${NONE}")`;
   await ask(prompts, question, NONE, async (text) => {
     if (text === NONE) return undefined;
     try {

@@ -41,7 +41,7 @@ function choicesFor(node: NodeProposal): readonly Choice[] {
   if (node.machine.platform !== 'container')
     changes.push(['Change its address', changeAddress], ['Change its hardware profiles', changeHardware]);
   if (node.disk !== undefined && disks.length > 1) changes.push(['Change its install disk', changeDisk]);
-  if (!lacksDisk(node)) return [['Take it', node], ...changes, skip];
+  if (!lacksDisk(node)) return [['Accept', node], ...changes, skip];
 
   const takes = disks.map((disk): Choice => [`Install on ${diskSummary(disk.disk)}`, { ...node, disk }]);
   // Enter never takes a disk that a script could not get either, such as a USB drive.

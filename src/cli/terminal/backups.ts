@@ -78,7 +78,7 @@ export function renderSummary(backup: Summary): string {
     alarms: backup.alarms.join(', '),
     nodes: backup.nodes.join(', '),
     Secrets: backup.secretsKeys
-      .map(({ count, provider, name }) => `${count} encrypted with the ${provider} key ${name}`)
+      .map(({ count, provider, name }) => `${count} encrypted with ${provider} key "${name}"`)
       .join(', '),
     files: backup.files.join(', '),
     'not included': backup.notIncluded.join(', '),
@@ -91,13 +91,15 @@ const SHOWN_RESOURCES = 8;
 export function renderRehearsal(backup: Summary, { servedBy, objects, decrypted, notChecked }: Rehearsal): string {
   const counts = Object.entries(objects).toSorted(([, one], [, other]) => other - one);
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
-  const topResources = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${count} ${resource}`);
+  const topResources = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${resource} (${count})`);
 
   return [
     renderSummary(backup),
     '',
-    `${servedBy === undefined ? 'The backup contains' : `etcd ${servedBy} started from the backup, and serves`} ${counted(total, 'object')}: ${topResources.join(', ')}${counts.length > topResources.length ? ' and others' : ''}.`,
-    ...decrypted.map(({ secret, key, bundle }) => `The key ${key} in ${bundle} decrypts the Secret ${secret}.`),
+    `${servedBy === undefined ? 'The backup contains' : `etcd ${servedBy} started from the backup and is serving`} ${counted(total, 'object')}: ${topResources.join(', ')}${counts.length > topResources.length ? ' and others' : ''}.`,
+    ...decrypted.map(
+      ({ secret, key, bundle }) => `Key "${key}" from ${bundle} successfully decrypted Secret ${secret}.`,
+    ),
     ...notChecked,
     'No cluster was touched.',
   ].join('\n');

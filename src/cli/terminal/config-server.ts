@@ -9,9 +9,9 @@ export function renderConfigServerEvent(event: ConfigServerEvent): string {
 function describe(event: ConfigServerEvent): string {
   switch (event.kind) {
     case 'armed':
-      return `${event.node} is armed until ${clockTime(event.until)}. The first matching machine gets its config.`;
+      return `${event.node} is armed until ${clockTime(event.until)}. The first matching machine will receive this node's config.`;
     case 'waiting':
-      return `${event.node ?? 'a machine'} is waiting for a config: ${event.why}\n  it is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
+      return `${event.node ?? 'a machine'} is waiting for a config because ${event.why}\n  the machine is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
     case 'approved':
       return `${event.node}: ${event.by === 'window' ? 'armed' : 'approved by its code'}; it is ${describeMachine(event.machine)}`;
     case 'to-maintenance':

@@ -29,5 +29,5 @@ export function renderSuggestedCommand(words: readonly string[], plan: Plan): st
     hint === undefined ? [] : `Note on ${consentTokens(alike).join(', ')}: ${hint}`,
   );
 
-  return [...hints, 'To run this plan without questions:', `  ichor ${line.map(shellWord).join(' ')}`].join('\n');
+  return [...hints, 'To run this plan without prompts:', `  ichor ${line.map(shellWord).join(' ')}`].join('\n');
 }

@@ -115,7 +115,7 @@ function closingWithoutFile({ components, upgrades }: OutdatedReport): readonly 
   const hasUpdate = upgrades.length > 0 || components.some(({ isOutdated }) => isOutdated);
 
   return [
-    hasUpdate ? 'Nothing was changed. To upgrade with Ichor, run `ichor import cluster` first.' : 'No update is known.',
+    hasUpdate ? 'Nothing was changed. To upgrade with Ichor, run `ichor import cluster` first.' : 'No updates found.',
   ];
 }
 
@@ -158,13 +158,13 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
       if (from === 'live' || latest === undefined) return [];
       const days = Math.max(0, Math.floor((now - Date.parse(asOf)) / 86_400_000));
       const origin = from === 'cache' ? 'the last lookup' : "Ichor's built-in list";
-      return [[`${origin} of ${asOf.slice(0, 10)}, which is ${counted(days, 'day')} old`, name] as const];
+      return [[`${origin} (${asOf.slice(0, 10)}, ${counted(days, 'day')} old)`, name] as const];
     }),
   );
 
   return [
     ...failures.map(([failure, sources]) => `Ichor could not read ${sources}: ${failure}.`),
-    ...ages.map(([age, names]) => `The versions of ${names} are from ${age}.`),
+    ...ages.map(([age, names]) => `Versions for ${names} come from ${age}.`),
   ];
 }
 
@@ -191,7 +191,10 @@ function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVer
 
   const writable = rows.filter(({ notWritable }) => notWritable === undefined);
   if (writable.some(({ isOutdated }) => isOutdated))
-    return ['Add --write to use the compatible versions, or --write --patch for the patch releases.'];
+    return [
+      'Add --write to update the cluster file to the compatible versions, or --write --patch for patch releases only.',
+    ];
+
   if (
     writable.some(
       ({ file, running }) => file !== undefined && running.some((one) => isExact(one) && compare(one, file) < 0),
@@ -199,5 +202,5 @@ function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVer
   )
     return ['The file has newer versions than the cluster. `ichor plan` shows the upgrade.'];
 
-  return rows.some(({ isOutdated }) => isOutdated) ? [] : ['No update is known.'];
+  return rows.some(({ isOutdated }) => isOutdated) ? [] : ['No updates found.'];
 }

@@ -21,12 +21,12 @@ export function renderRunbook(cluster: Cluster, node: NodeSpec): string {
     ...(node.proxmox !== undefined || isContainer(node)
       ? []
       : [...firmwareSection(node), ...bootMediaSection(cluster, node)]),
-    '## When it does not answer',
-    'Stop at the first step that brings it back.',
+    '## If the node is not responding',
+    'Work through these steps until the node is back.',
     [...steps, joinStep(cluster, node)]
       .map((step, index) => `${index + 1}. ${step.replaceAll('\n', '\n   ')}`)
       .join('\n'),
-    `Test these steps before you need them: ${commandSnippet('drill node', node)} reboots the machine through its firmware. Note the date as \`notes.lastDrill\`.`,
+    `Test these steps before you need them: ${commandSnippet('drill node', node)} reboots the machine through its firmware. Record the date in \`notes.lastDrill\`.`,
     ...(cluster.nodes.length > 1 ? heldPodsSection(node) : []),
     ...(node.proxmox !== undefined || isContainer(node) ? [] : newBoardSection(cluster, node)),
   ].join('\n\n');
@@ -36,7 +36,7 @@ function machineRows(node: NodeSpec): readonly Row[] {
   const { notes = {}, identity, address, install, proxmox, hardware } = node;
   const disk = Object.entries(install.disk ?? {}).map(([key, value]) => `${key} ${value}`);
   const addresses = {
-    static: 'static; in maintenance mode it may have another one',
+    static: 'static, but may differ in maintenance mode',
     reserved: 'reserved at the DHCP server',
   };
 
@@ -68,7 +68,7 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
     // Strip any credentials from the console URL.
     [
       'Console',
-      screen === undefined ? 'none in the file' : code(screen.replace(/\/\/[^/@\s]*@/, '//')).replaceAll('|', '\\|'),
+      screen === undefined ? 'not configured' : code(screen.replace(/\/\/[^/@\s]*@/, '//')).replaceAll('|', '\\|'),
     ],
     ['Power', methods.length === 0 ? 'by hand' : text(methods.join(', '))],
     ['Last drill', optionalText(notes?.lastDrill)],
@@ -85,7 +85,7 @@ function firmwareSection({ boot, image, notes, power }: NodeSpec): readonly stri
       : `Boot order: ${order}${sources[0] === 'disk' && sources.length > 1 ? ' (the disk is skipped while it is empty)' : ''}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
     ...([power?.shelly, power?.tasmota].some((plug) => plug?.acRestore === true)
-      ? ['Power on when the power returns (often called "Restore on AC power loss")']
+      ? ['Power on automatically after a power outage (often called "Restore on AC power loss")']
       : []),
   ];
 
@@ -104,7 +104,7 @@ function bootMediaSection(cluster: Cluster, node: NodeSpec): readonly string[] {
       ...(mediaOf(boot).includes('usb') ? [`${USB_BEHIND_DISK}. ${before}`] : []),
       ...(boot.server === undefined ? [] : [`Boot server: ${code(boot.server)}`]),
       ...(notes?.spareMedia ?? []).map((spare) => `Spare: ${text(spare)}`),
-      `${commandSnippet('image usb', node)} writes a USB drive with Talos ${boot.media?.talos ?? talos}. The ISO: ${code(mediaImageOf(cluster, node).urls.iso)}`,
+      `${commandSnippet('image usb', node)} writes a USB drive with Talos ${boot.media?.talos ?? talos}. ISO download: ${code(mediaImageOf(cluster, node).urls.iso)}`,
     ]),
   ];
 }
@@ -114,43 +114,43 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
   const { on, off, bootMenu } = power.manual === false ? {} : power.manual;
   const isRemote = canPowerOnUnattended(power) || node.proxmox?.api !== undefined;
   const byHand = [
-    off ?? 'hold its power button until it is off',
+    off ?? 'hold the power button until the machine turns off',
     `wait ${power.offMs / 1_000} seconds`,
-    on ?? 'press the button',
+    on ?? 'press the power button',
   ];
-  const cycle = isRemote ? `${commandSnippet('power cycle', node)}. By hand:` : 'By hand:';
+  const cycle = isRemote ? `Run ${commandSnippet('power cycle', node)}. To do it manually,` : 'To do this,';
   const menu = bootMenu === undefined ? "the firmware's boot menu" : `the boot menu (${text(bootMenu)})`;
 
   return [
-    `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${commandSnippet('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
-    `**Look at its console.**\n${list(symptoms(node))}`,
-    `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
-    `**After an upgrade, boot the previous image.** This loses nothing. In the Talos boot menu choose the other entry that has only a version, never one that says "Reset". The choice holds for one boot: ${commandSnippet('rollback', node)} then makes it the default. Take the change out of the cluster file too.`,
-    `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
+    `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state. Otherwise, check the machine itself. ${isRemote ? `If it is off, run ${commandSnippet('power on', node)}.` : 'If it is off, switch it on.'}`,
+    `**Check the console.**\n${list(symptoms(node))}`,
+    `**Power-cycle the machine once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join(', then ')) : 'stop and start the VM in Proxmox'}. Allow up to ${power.bootMs / 60_000} minutes for it to boot.`,
+    `**If this started after an upgrade, boot the previous image.** No data is lost. In the Talos boot menu, choose the previous version. Do not choose an entry that says "Reset". This applies to one boot only, so run ${commandSnippet('rollback', node)} afterwards to make it permanent. Then revert the change in the cluster file.`,
+    `**Reset the node to maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
   ];
 }
 
 function symptoms({ proxmox, boot, power }: NodeSpec): readonly string[] {
   const ofMetal = [
-    'No picture: check its power supply. If fans run and the firmware does not start, clear the CMOS and enter the settings above.',
-    `The firmware finds nothing to boot: restore the boot order (${firmwareOrder(boot, power?.netboot).join(', then ')}).`,
+    'If the screen is blank, check the power supply. If the fans spin but the firmware does not start, clear the CMOS and re-enter the settings above.',
+    `If the firmware finds nothing to boot, restore the boot order (${firmwareOrder(boot, power?.netboot).join(', then ')}).`,
   ];
   return [
-    ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
-    `Talos says that it is already installed and was booted from other boot media. Remove that media, or put the disk ${power?.netboot === true ? 'before it' : 'first'}.`,
-    'The Talos dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.',
+    ...(proxmox === undefined ? ofMetal : ['If the VM does not start, check its task log in Proxmox.']),
+    `If Talos says that it is already installed but was booted from other media, remove the media or put the disk ${power?.netboot === true ? 'ahead of it' : 'first'} in the boot order.`,
+    'If the Talos dashboard shows no address or the wrong one, check the cable, switch port, VLAN and DHCP.',
     ...(proxmox === undefined
-      ? ['Its mainboard or network card is new: do not wipe it, and see the last section.']
+      ? ['If the mainboard or network card was replaced, do not wipe the node. Follow the last section instead.']
       : []),
   ];
 }
 
 function lossText(cluster: Cluster, { role }: NodeSpec): string {
-  const loss = 'This erases the machine config and the local data of pods.';
+  const loss = 'This erases the machine config and all local pod data.';
   if (role === 'worker') return loss;
   return controlPlanes(cluster).length === 1
-    ? `${loss} This node has the only copy of etcd: make sure that you have a backup.`
-    : `${loss} It also erases its copy of etcd: \`ichor status\` must show that the others have a quorum.`;
+    ? `${loss} This node has the only copy of etcd, so make sure that you have a backup.`
+    : `${loss} It also erases the node's etcd data, so first check with \`ichor status\` that the other members have quorum.`;
 }
 
 function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly string[] {
@@ -158,7 +158,7 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
   const rebuild = isOnlyPlane ? '`ichor rebuild`' : commandSnippet('rebuild --node', node);
   if (node.proxmox?.api !== undefined)
     return [
-      `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the consent to add.`,
+      `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the \`--confirm\` flag that you need to add.`,
     ];
 
   const { power = DEFAULT_POWER, boot } = node;
@@ -167,8 +167,8 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
   const iso = shellWord(mediaImageOf(cluster, node).urls.iso);
 
   return [
-    `If its Talos API answers: ${rebuild}.`,
-    `If its disk boots: in the Talos boot menu choose ${DISK_RESET_ENTRY}.`,
+    `If the Talos API is reachable, run ${rebuild}.`,
+    `If the machine still boots from disk, open the Talos boot menu and choose ${DISK_RESET_ENTRY}.`,
     ...(canNetboot
       ? [
           `Over the network: run \`ichor serve netboot\` without \`--standalone\`. Then, on the same computer and as the same user, run ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
@@ -176,8 +176,10 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
       : []),
     ...(power.redfish === undefined
       ? []
-      : [`Through its BMC: ${commandSnippet('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
-    `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
+      : [
+          `Through its BMC: ${commandSnippet('power boot', node, `--from cd --url ${iso}`)}. On the console, ${entry}.`,
+        ]),
+    `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: select it in ${menu}, and ${entry}. Then boot from it again.`,
   ];
 }
 
@@ -185,8 +187,8 @@ function heldPodsSection({ name }: NodeSpec): readonly string[] {
   const taint = (value: string): string =>
     code(`ichor kubectl -- taint node ${shellWord(name)} ${OUT_OF_SERVICE}${value}`);
   return [
-    '## While it stays down',
-    `Kubernetes moves no pod of a StatefulSet, and no volume, off a dead node. ${taint('=nodeshutdown:NoExecute')} releases them. **Make sure first that the machine is off**: if it still runs, two pods write to one volume and corrupt it. When it is back, run ${taint('-')}.`,
+    '## While the node is down',
+    `Kubernetes does not move StatefulSet pods or their volumes off a dead node. To release them, run ${taint('=nodeshutdown:NoExecute')}. **First make sure that the machine is off.** If it is still running, two pods could write to the same volume and corrupt it. When the node is back, run ${taint('-')}.`,
   ];
 }
 
@@ -195,36 +197,36 @@ function newBoardSection(cluster: Cluster, node: NodeSpec): readonly string[] {
   const keys = isSelectedByOwnMac(node) ? eitherCardKeys(node, [mac, 'NEW']) : undefined;
   const ids = (['uuid', 'serial'] as const).flatMap((key) => (node.identity[key] === undefined ? [] : `\`${key}\``));
   const bound = (configOf(cluster, node)?.host.encrypted ?? []).filter((volume) => !volume.keys.includes('static'));
-  const afterwards = `write only NEW as its \`mac\`${ids.length === 0 ? '' : `, correct ${ids.join(' and ')}`}`;
+  const afterwards = `set \`mac\` to just NEW${ids.length === 0 ? '' : `, correct ${ids.join(' and ')}`}`;
 
   return [
     '## A new mainboard or network card',
-    'The node keeps its disk and its data. NEW stands for the MAC address of the new card, in lower case; its label or the firmware shows it.',
+    "The node keeps its disk and its data. Below, NEW stands for the new card's MAC address in lower case. You can find it on the card's label or in the firmware setup.",
     ...(bound.length === 0
       ? []
       : [
-          `**Another mainboard cannot open ${bound.map(({ name }) => text(name)).join(', ')}**, since the keys depend on the old board's UUID or TPM. Before the swap, add a \`static\` key, apply it, and reboot. A new card alone does no harm.`,
+          `**A new mainboard cannot unlock ${bound.map(({ name }) => text(name)).join(', ')}**, since the keys depend on the old board's UUID or TPM. Before the swap, add a \`static\` key, apply it, and reboot. Replacing only the network card is safe.`,
         ]),
     keys === undefined
-      ? '**Before the swap**, make sure that its `link` or `links` also select the new card, and run `ichor apply`. If they cannot, use the console.'
-      : `**Before the swap**, put this into its entry, and run \`ichor apply\`. The machine must never have both cards.\n\n\`\`\`yaml\n${keys.join('\n')}\n\`\`\``,
-    `**Without that preparation**, use the console. In the Talos boot menu press \`e\`, and add ${code(addressArguments(node, 'NEW'))} to the kernel's arguments, with NEW without its colons. That holds for one boot. Secure Boot forbids that edit.`,
-    `**Once it is up**, ${keys === undefined ? '' : 'delete what you added, '}${afterwards}, and run \`ichor apply\` before its next reboot.`,
+      ? '**Before the swap**, make sure that the node’s `link` or `links` also select the new card, and run `ichor apply`. If they cannot, use the console.'
+      : `**Before the swap**, add this to the node's entry in the cluster file and run \`ichor apply\`. Never install both cards at the same time.\n\n\`\`\`yaml\n${keys.join('\n')}\n\`\`\``,
+    `**If you have already swapped the hardware**, use the console. In the Talos boot menu, press \`e\` and add ${code(addressArguments(node, 'NEW'))} to the kernel arguments, leaving out the colons in NEW. This applies to one boot only, and is not possible with Secure Boot.`,
+    `**Once the node is up**, ${keys === undefined ? '' : 'remove the lines you added, '}${afterwards}, and run \`ichor apply\` before the next reboot.`,
   ];
 }
 
 function containerSteps(node: NodeSpec): readonly string[] {
   return [
-    `**Is it running?** ${commandSnippet('status --node', node)}. Read the log of its container, and restart it.`,
-    '**Wipe it into maintenance mode.** This erases its config and data: stop the container, empty `/system/state` and `/var` in its volumes, and start it without `USERDATA`.',
+    `**Is it running?** ${commandSnippet('status --node', node)}. Check the container's log, and restart the container.`,
+    '**Reset the node to maintenance mode.** This erases its config and data. Stop the container, empty `/system/state` and `/var` in its volumes, and start it without `USERDATA`.',
   ];
 }
 
 function joinStep(cluster: Cluster, node: NodeSpec): string {
-  const seen = '`ichor discover` lists it once it is in maintenance mode.';
+  const seen = '`ichor discover` lists the machine once it is in maintenance mode.';
   return node.role === 'controlplane' && controlPlanes(cluster).length === 1
-    ? `**Bring it back.** ${seen} \`ichor restore\` brings the cluster back from a backup; \`ichor apply\` would create an empty one.`
-    : `**Bring it back.** ${seen} ${commandSnippet('apply --node', node)} waits for the machine, and joins it to the cluster.`;
+    ? `**Bring the node back.** ${seen} \`ichor restore\` restores the cluster from a backup. Do not run \`ichor apply\`, which would create an empty cluster.`
+    : `**Bring the node back.** ${seen} ${commandSnippet('apply --node', node)} waits for the machine and joins it to the cluster.`;
 }
 
 function commandSnippet(command: string, { name }: NodeSpec, flags = ''): string {

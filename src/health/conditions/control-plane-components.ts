@@ -36,7 +36,7 @@ export const controlPlaneComponents: HealthCheck = {
         return undecided(silent, wanted, evidence);
 
       return short === undefined
-        ? succeeded(`${wanted} of each`, evidence)
+        ? succeeded(`${wanted} of each component`, evidence)
         : failed(`${short.component}: ${short.ready} of ${wanted} ready`, evidence);
     }),
 };

@@ -24,7 +24,7 @@ export const endpoint: HealthCheck = {
 
       const isVip = host === input.cluster.network.vip;
       const holders = isVip ? await findAddressHolders(host, input) : [];
-      const evidence = holders.map((name) => `${name}: has the address ${host}`);
+      const evidence = holders.map((name) => `${name}: holds ${host}`);
       if (isVip && holders.length === 0)
         return waiting(
           `no control plane has the VIP ${host}. The VIP depends on ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
@@ -38,18 +38,18 @@ export const endpoint: HealthCheck = {
         );
 
       using session = input.openEndpoint();
-      const holderClause = holders[0] === undefined ? '' : `, held by ${holders[0]},`;
+      const holderClause = holders[0] === undefined ? '' : ` (held by ${holders[0]})`;
 
       try {
         await session.ready({ signal: input.signal });
         const balancer = await readBalancerIfThorough(input);
         const problems = balancer === undefined ? [] : balancerProblems(balancer);
         if (problems.length > 0)
-          return waiting(`${host} answers on ${port}, and ${problems.join('; ')}. ${BALANCER_HINT}`, evidence);
+          return waiting(`${host} answers on port ${port}, and ${problems.join('; ')}. ${BALANCER_HINT}`, evidence);
         if (balancer !== undefined)
-          return succeeded(`${host} answers on ${port}, and forwards to ${balancer.reached.join(', ')}`, evidence);
+          return succeeded(`${host} answers on port ${port}, and forwards to ${balancer.reached.join(', ')}`, evidence);
 
-        return succeeded(`${host}${holderClause} answers on ${port}`, evidence);
+        return succeeded(`${host}${holderClause} answers on port ${port}`, evidence);
       } catch (reason) {
         input.signal.throwIfAborted();
         const directAnswerText = `the API server of ${own.target.host} does answer`;

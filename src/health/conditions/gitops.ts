@@ -43,7 +43,7 @@ export const gitOps: HealthCheck = {
       }));
       const listed = new Set(unsynced.map(({ object }) => object));
       const inSync = synced.map(titleOf).filter((name) => !listed.has(name));
-      if (unsynced.length + inSync.length === 0) return skipped('neither Argo CD nor Flux syncs anything here');
+      if (unsynced.length + inSync.length === 0) return skipped('neither Argo CD nor Flux is syncing this cluster');
 
       return { ...verdictOn(unsynced, inSync), ...(unsynced.length > 0 && { unsynced }) };
     }),

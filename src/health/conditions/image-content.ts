@@ -13,7 +13,7 @@ import { isExtensionPending, pendingOn, type PendingOnNode } from '../pending-ed
 export function imageContent(nodes: NodeReaders): HealthCheck {
   return {
     name: 'image-content',
-    title: 'nodes have the extensions of their image',
+    title: 'nodes have the expected extensions',
     stage: 'parts',
     async check(input) {
       const machines = input.nodes.filter(({ spec }) => !isContainer(spec));

@@ -19,7 +19,7 @@ const ADDRESS_PIN_ANNOTATIONS = [
 
 export const ingress: HealthCheck = {
   name: 'ingress',
-  title: 'services have their addresses',
+  title: 'load balancers have addresses',
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async ({ objects }) => {

@@ -10,7 +10,7 @@ import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const nodeEdited: HealthCheck = {
   name: 'node-edited',
-  title: 'labels, annotations and taints come from the configs',
+  title: 'labels, annotations and taints match the machine configs',
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async (session) => {

@@ -7,7 +7,7 @@ import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const nodesRegistered: HealthCheck = {
   name: 'nodes-registered',
-  title: 'all nodes are registered, and no others',
+  title: 'the registered nodes match the cluster file',
   stage: 'kubernetes-api',
   check: (input) =>
     askKubernetes(input, async (session) => {

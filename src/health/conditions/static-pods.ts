@@ -8,7 +8,7 @@ export const CONTROL_PLANE_COMPONENTS = ['kube-apiserver', 'kube-controller-mana
 
 export const staticPods: HealthCheck = {
   name: 'static-pods',
-  title: 'control plane static pods run',
+  title: 'control plane static pods are running',
   stage: 'kubernetes-api',
   check: (input) =>
     checkEveryNode(input, controlPlaneNodes(input), async (node) => {

@@ -9,7 +9,7 @@ test.each([
   [['v1.36.3', 'v1.33.0', 'v1.13.9'], 'succeeded', 'the API server runs v1.36.3'],
   [['v1.36.3', 'v1.32.4', 'v1.13.9'], 'waiting', 'w-1: its kubelet v1.32.4 is more than 3 minors older'],
   [['v1.35.4', 'v1.36.3', 'v1.13.9'], 'waiting', 'is newer than the API server'],
-  [['v1.37.0', 'v1.37.0', 'v1.13.9'], 'waiting', 'w-1: Talos v1.13.9 runs Kubernetes 1.31 to 1.36, not v1.37.0'],
+  [['v1.37.0', 'v1.37.0', 'v1.13.9'], 'waiting', 'w-1: Talos v1.13.9 supports Kubernetes 1.31 to 1.36, not v1.37.0'],
   [['v1.37.0', 'v1.37.0', 'v1.99.0'], 'succeeded', 'v1.37.0'],
 ])(
   'the API server, kubelet and Talos versions %s give the state %s',

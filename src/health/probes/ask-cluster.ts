@@ -67,7 +67,7 @@ async function askPods(
     }
 
     const ready = pods.filter(({ conditions }) => isTrue(conditions, 'Ready')).length;
-    const text = `${ready} of ${pods.length} pods ${labelSelector} in ${namespace} are Ready`;
+    const text = `${ready} of ${pods.length} pods matching ${labelSelector} in ${namespace} are Ready`;
     return ready > 0 && ready === pods.length ? holds(text) : waits(text);
   }
   return waits(`there are no pods ${selector} in any namespace`);

@@ -150,7 +150,7 @@ async function submitNew(
     const { id } = await factory.submit(image.schematic ?? {}, signal);
     checkId(group, id);
 
-    const line = `${host} accepted the schematic of ${nodes.join(', ')}: ${id}`;
+    const line = `${host} accepted the schematic for ${nodes.join(', ')}: ${id}`;
     if (!reported.has(line)) report(line);
     reported.add(line);
   }
@@ -195,7 +195,7 @@ async function build(
   const names = nodes.join(', ');
   const host = hostOf(group.factory);
   report(
-    `waiting for ${host} to provide the installer of ${names} (Talos ${image.talos}); building a new installer takes a minute or more`,
+    `waiting for ${host} to provide the Talos ${image.talos} installer for ${names} (a new build takes a minute or more)`,
   );
 
   try {

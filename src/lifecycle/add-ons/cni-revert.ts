@@ -42,7 +42,7 @@ export function revertOfCni(
 
   // The plan of the move says itself that there is no way back.
   if (flannel !== undefined) return undefined;
-  if (isNewVersion) return { lasts: 'it changes the version' };
+  if (isNewVersion) return { lasts: 'it installs a different version' };
   if (state.foreign !== undefined || wanted.adopts === true) return { lasts: `it takes over ${recipe.title}` };
   if (digest === undefined || agents.some(({ isReady }) => !isReady))
     return { lasts: 'it is a repair, and the previous values may be broken too' };

@@ -113,7 +113,7 @@ export async function awaitApplications(run: Run): Promise<readonly Application[
   const expected = isFirst ? applicationsIn(await readLocalContent(deps, signal)) : [];
   const isSimulated = deps.tools.addons?.sources.isSimulated === true;
   const absent = isSimulated
-    ? 'a simulated cluster deploys nothing from Git'
+    ? 'a simulated cluster does not deploy from Git'
     : 'it is not deployed yet (`ichor status` shows the sync)';
   const deadline = monotonic(deps.clock) + APPLICATION_TIMEOUT_MS;
 

@@ -74,7 +74,7 @@ export async function checkCheckout(
   if (state.kind === 'unknown') {
     const message = `Ichor cannot tell whether the checkout ${folderText(checkout)} is up to date: ${state.why}`;
     const hint =
-      'The new cluster gets the versions in that directory. Run `git pull` there, or make sure in another way that they are current.';
+      'The new cluster will use the versions in that directory. Make sure they are up to date, for example with `git pull`.';
     return { finding: { ...byRule('checkout-not-compared'), message, hint } };
   }
 

@@ -101,7 +101,7 @@ describe('bring-up', () => {
     expect(on.world.births).toEqual([]);
     expect(
       on.events.filter((event) => event.kind === 'step-waiting' && event.step === 'bootstrap-etcd/cp-1').at(-1),
-    ).toMatchObject({ what: expect.stringContaining('no etcd exists on cp-3') });
+    ).toMatchObject({ what: expect.stringContaining('no etcd data on cp-3') });
   });
 
   test('a control plane that is confirmed to be gone is not waited for', async () => {

@@ -492,6 +492,6 @@ function pendingHint(plan: Plan): string {
 /** Returns the final message of a run on selected nodes, whose success says nothing about the whole cluster. */
 function partialRunText(cluster: Cluster, names: ReadonlySet<string>, fault: string | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
-  const done = `nothing is left to do on ${chosen.join(', ')}`;
+  const done = `no changes are pending on ${chosen.join(', ')}`;
   return fault === undefined ? done : `${done}, but the cluster as a whole is not healthy: ${fault}`;
 }

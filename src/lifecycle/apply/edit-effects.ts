@@ -161,8 +161,8 @@ async function findDroppedNames({ plan, input, readRunning }: Edit): Promise<rea
   return [
     {
       ...byRule('certificate-name-dropped'),
-      message: `the API server's certificate loses ${visibleText([...names].join(', '))}, so a client that uses such a name fails with an x509 error`,
-      hint: 'Point every kubeconfig at a name that the certificate still has, or keep this name.',
+      message: `the API server certificate will no longer include ${visibleText([...names].join(', '))}, so clients that still connect that way will get an x509 error`,
+      hint: 'Point every kubeconfig at a name or address that remains in the certificate, or keep the old one in the certificate.',
     },
   ];
 }

@@ -115,7 +115,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       `remove-member/${node.name}`,
       `delete-node/${node.name}`,
     ]),
-    waitingFor: `${node.name} to leave maintenance mode with its config`,
+    waitingFor: `${node.name} to leave maintenance mode`,
     estimateMs: isInstall && isSilentDuringInstall(node) ? installMs(node) : ESTIMATES_MS.apply,
   });
 }

@@ -148,7 +148,7 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
       return plane === undefined ? [] : [reachedDigest(draft, plane), ...factDigests(draft, plane, ['etcd'])];
     }),
     waitsFor: plannedStepIds(draft, [`wait-configured/${first.name}`]),
-    waitingFor: `etcd on ${first.name} to be a healthy member`,
+    waitingFor: `etcd on ${first.name} to become a healthy member`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
 }

@@ -14,8 +14,8 @@ export function migrationFindings({ flannel: { users, hasAgent }, title, reboots
   const findings: Finding[] = [
     {
       ...byRule('cni-migration'),
-      message: `the move from flannel to ${title} is experimental. It was tested only with one control plane and one worker`,
-      hint: `The nodes reboot without a drain. Ichor ignores PodDisruptionBudgets and runs no gate commands. It checks the gates only before the outage.${users === undefined ? ' A plan against the cluster lists the affected workloads and NetworkPolicies.' : ''}`,
+      message: `the move from flannel to ${title} is experimental. It has only been tested with one control plane and one worker`,
+      hint: `The nodes reboot without a drain. Ichor ignores PodDisruptionBudgets and does not run gate commands. Health gates are checked only before the outage begins.${users === undefined ? ' A plan against the cluster lists the affected workloads and NetworkPolicies.' : ''}`,
     },
   ];
 

@@ -45,7 +45,7 @@ async function watchReboot({ parts, input, steps, signal }: Run, node: string): 
 export function drillVip(): Operation<VipHolder> {
   return {
     command: 'ichor drill vip',
-    goal: 'test the failover of the VIP',
+    goal: 'test VIP failover',
     sends: 'none',
     // If the API is down, `readVip` refuses the drill with a more specific reason.
     withoutLease: 'runs',
@@ -64,15 +64,15 @@ export function drillVip(): Operation<VipHolder> {
       return planOf(draft);
     },
     note: (_, { address, owner, others }) =>
-      `${owner} has the VIP ${address}, and ${others.join(' and ')} can take it over. Connections through the VIP will break, but no API server is stopped.`,
+      `${owner} holds the VIP ${address}, which can fail over to ${others.join(' or ')}. Connections through the VIP will drop, but the API servers keep running.`,
     end({ progress: { vipDrill } }) {
       if (vipDrill === undefined) throw new IchorError('internal', 'the drill has ended without a result');
 
       const { address, from, to, silentMs } = vipDrill;
       const silence =
         silentMs === 0
-          ? 'no connection to port 6443 has failed'
-          : `port 6443 did not answer for ${(silentMs / 1_000).toFixed(1)} s`;
+          ? 'no connection to port 6443 failed'
+          : `port 6443 was unreachable for ${(silentMs / 1_000).toFixed(1)} s`;
 
       return { exit: 0, message: `${address} moved from ${from} to ${to}, and ${silence}` };
     },

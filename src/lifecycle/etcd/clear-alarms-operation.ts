@@ -21,7 +21,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
     goal: 'clear the etcd NOSPACE alarm',
     sends: 'none',
     withoutLease: 'runs',
-    idle: 'etcd has no alarm',
+    idle: 'etcd has no alarms',
     read: readMembers,
     plan(input, members) {
       const draft = draftOf(input);
@@ -50,7 +50,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
 
       return planOf(draft);
     },
-    end: () => ({ exit: 0, message: 'etcd has no alarm, and accepts writes again' }),
+    end: () => ({ exit: 0, message: 'etcd has no alarms and is accepting writes again' }),
   };
 }
 
@@ -100,7 +100,7 @@ export const testWrite = defineTask({
     const { signal, clock, observation } = context;
     const [alarm] = etcdAlarms(observation);
     if (alarm !== undefined)
-      throw new IchorError('failed', `etcd has raised the alarm ${alarm} again`, {
+      throw new IchorError('failed', `etcd has raised the ${alarm} alarm again`, {
         hint: '`ichor etcd status` shows the sizes.',
       });
 

@@ -25,9 +25,10 @@ export function defrag(): Operation<readonly MemberReport[]> {
       planDefragmentation(draft, members);
       return planOf(draft);
     },
-    note: () => 'An etcd member does not answer while it is defragmented, which takes a few seconds per gigabyte.',
+    note: () =>
+      'Each etcd member is unresponsive while it is being defragmented, which takes a few seconds per gigabyte.',
     end({ input }) {
-      const message = 'every member of etcd is defragmented';
+      const message = 'all etcd members are defragmented';
       if (!etcdAlarms(input.observation).includes('NOSPACE')) return { exit: 0, message };
 
       return {
@@ -46,7 +47,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
 
   // All members must be healthy, because a member is unavailable while it is defragmented.
   if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
-    throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
+    throw new IchorError('refused', 'not all etcd members are reachable and healthy', {
       hint: `${NOTHING_CHANGED} \`ichor status\` shows the members.`,
     });
 
@@ -93,7 +94,7 @@ export const defragmentEtcd = defineStep<NodeStep>({
       const size = async (): Promise<string> => decimalSize((await session.etcdStatus(options)).dbSizeBytes);
       const before = await size();
       await session.etcdDefragment(options);
-      report(`its database size went from ${before} to ${await size()}`);
+      report(`database size went from ${before} to ${await size()}`);
     }),
   },
 });

@@ -202,7 +202,7 @@ function updatedObjectFindings(manifests: readonly ManifestStatus[], version?: s
     : [
         {
           ...byRule('manifest-updated'),
-          message: `Ichor updates these objects from the Talos manifests: ${texts.join(', ')}`,
+          message: `Ichor will update these objects from the Talos manifests: ${texts.join(', ')}`,
         },
       ];
 }

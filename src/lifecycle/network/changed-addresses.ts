@@ -218,24 +218,26 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
 
   return [
     ...(reserved.length > 0 ? [`your DHCP server must have these reservations first: ${reserved.join(', ')}`] : []),
-    ...(fixed.length > 0 ? [`no DHCP server may hand out ${fixed.join(', ')}`] : []),
+    ...(fixed.length > 0 ? [`make sure that no DHCP server hands out ${fixed.join(', ')}`] : []),
     ...(endpoint.outside === undefined || planes.length === 0
       ? []
       : [
           `the load balancer (${endpoint.outside}) needs the backends ${controlPlanes(cluster)
             .map((node) => wantedIp(node) ?? node.name)
-            .join(', ')} besides the old ones until all have moved: \`ichor export balancer\` writes its config`,
+            .join(
+              ', ',
+            )} in addition to the old ones until all nodes have moved. \`ichor export balancer\` writes its config`,
         ]),
     ...(formerEndpoint === undefined
       ? []
-      : [`kubeconfigs point at ${formerEndpoint}. \`ichor kubeconfig\` writes ${endpoint.url}`]),
+      : [`existing kubeconfigs point at ${formerEndpoint}. Run \`ichor kubeconfig\` to switch to ${endpoint.url}`]),
     ...(formerVip === undefined || formerVip === network.vip
       ? []
       : [
-          `the VIP ${formerVip} disappears once the last control plane drops it, and ${network.vip ?? 'no other one'} takes its place`,
+          `the VIP ${formerVip} will ${network.vip === undefined ? 'be removed' : `be replaced by ${network.vip}`} once the last control plane releases it`,
         ]),
     ...(planes.length > 0
-      ? ['talosconfigs still have the old addresses. `ichor talosconfig` writes the new ones']
+      ? ['existing talosconfigs still use the old addresses. Run `ichor talosconfig` to update them']
       : []),
   ];
 }

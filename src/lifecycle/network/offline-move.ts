@@ -37,7 +37,7 @@ export function movesOffline({
 /** Prepares all nodes, one at a time. If a node cannot move, plans nothing and returns the reasons. */
 export function planOfflineMove(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  const loss = `${cluster.name} will be powered off, and will work again only on its new network`;
+  const loss = `${cluster.name} will be powered off and will only come back up on the new network`;
   requestConsent(draft, { action: 'move', subject: `${cluster.name}/offline`, loss, need: 'override' });
   const isResumed = observation.nodes.some(isPrepared);
   const blockers = cluster.nodes.flatMap((node) => {

@@ -188,7 +188,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   const methodArgs = bootMethodArguments(machine, { source: from });
   const cut = { was: 'silent', cutBy, isPlane, force: true, repairs: true } as const;
   const destroys = [
-    `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
+    `its system disk, including the machine config${node.role === 'controlplane' ? ', the etcd data' : ''} and all volumes on that disk`,
   ];
   wipeByNetwork.add(draft, {
     ...powerCutSketch(draft, machine),

@@ -34,7 +34,7 @@ export function reboot({ node }: { readonly node: string }): Operation {
     withoutLease: 'runs',
     stoppedHint: wouldRepeatHint('reboot'),
     plan: (input) => planOnNode(input, node, (draft) => planBoot(draft, node)),
-    end: () => ({ exit: 0, message: `${node} has rebooted and is back` }),
+    end: () => ({ exit: 0, message: `${node} has rebooted and is back up` }),
   };
 }
 
@@ -45,7 +45,7 @@ export function rebootAll(): Operation {
     withoutLease: 'runs',
     stoppedHint: `${ACCEPTED_WORK_CONTINUES} The same command would reboot every node again. Use \`ichor reboot NODE\` for the remaining nodes.`,
     plan: planRebootAll,
-    end: ({ input }) => ({ exit: 0, message: `every node of ${input.cluster.name} has rebooted and is back` }),
+    end: ({ input }) => ({ exit: 0, message: `all nodes in ${input.cluster.name} have rebooted and are back up` }),
   };
 }
 

@@ -268,7 +268,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
 function askForConsents(draft: Draft, { from, controlPlanes }: RestoreSource, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
   if (etcd.liveEvidence !== undefined) {
-    const loss = `The running cluster is rolled back to the data ${from}. Everything that Kubernetes has stored since then is lost`;
+    const loss = `The running cluster will be rolled back to the data ${from}. Everything that Kubernetes has stored since then will be lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
 

@@ -77,7 +77,7 @@ export function addRecovery(draft: Draft, recovery: Recovery): void {
       `wait-configured/${first.name}`,
       ...after,
     ]),
-    waitingFor: `etcd on ${first.name} to be a healthy member`,
+    waitingFor: `etcd on ${first.name} to become a healthy member`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
 }

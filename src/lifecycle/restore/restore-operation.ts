@@ -179,13 +179,13 @@ async function end(run: Run<RestoreFacts>): Promise<Ending> {
   await endRestore(run);
 
   const { parts: deps, input, plan, facts, progress, signal } = run;
-  const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
+  const message = `${deps.cluster.name} is running with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)
     return {
       exit: ERROR_CODES['changes-pending'].exit,
       message: `${message}, but without ${[...new Set(open)].join(', ')}`,
-      hint: '`ichor apply` brings the rest back.',
+      hint: 'Run `ichor apply` to bring back the remaining nodes.',
     };
 
   const absent = deps.cluster.nodes
@@ -200,17 +200,17 @@ async function end(run: Run<RestoreFacts>): Promise<Ending> {
     return {
       exit: 0,
       message: `${message}, without ${absent.join(', ')}`,
-      hint: `Keep the backup until your workloads run. ${rest}${rebootsText(input, plan)}`,
+      hint: `Keep the backup until your workloads are running. ${rest}${rebootsText(input, plan)}`,
     };
 
   const hint =
-    'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
+    'Keep the backup until your workloads are running. Run `ichor apply` to reapply anything added to the cluster file since the backup.';
   if (absent.length === 0) return { exit: 0, message, hint, next: 'ichor apply' };
 
   return {
     exit: 0,
     message: `${message}, without ${absent.join(', ')}`,
-    hint: `${hint} Pods of the missing nodes move after five minutes, or at once after \`ichor remove NODE\`.`,
+    hint: `${hint} Pods on the missing nodes are rescheduled after five minutes, or immediately after \`ichor remove NODE\`.`,
     next: 'ichor apply',
   };
 }
@@ -248,8 +248,8 @@ function lossText({ now, cluster, observation, rendered }: PlanInput, database: 
   const age = database.takenAt === undefined ? 'exact age unknown' : `${ageText(now - database.takenAt)} old`;
   return [
     `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
-    'Objects that were created or changed since then are lost. Deleted objects come back, and their Jobs may run again.',
-    'The backup does not contain the files of pods, so it cannot bring back erased files. GitOps will apply its repository again.',
+    'Later changes to Kubernetes objects will be lost. Deleted objects will reappear, and Jobs may run again.',
+    'The backup does not include volume data, so it cannot recover deleted files. If you use GitOps, your repository will be synced again.',
     ...cluster.nodes.flatMap((node) => {
       const seen = nodeIn(observation, node.name);
       return (seen && volumesAfterInstall(node, seen, rendered.get(node.name)?.config ?? '')) ?? [];

@@ -74,7 +74,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     note: (_, { file, isResumed }) =>
       isResumed
         ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
-        : `${file} is re-encrypted for the same keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and remove the leaked key from \`backup.recipients\`.`,
+        : `${file} will be re-encrypted for the same keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and remove the leaked key from \`backup.recipients\`.`,
     end: (run) => endingOf(run, secret === 'all'),
   };
 }
@@ -95,7 +95,7 @@ function addBundleWarningsAndConsents(
     requestConsent(draft, {
       action: 'overwrite',
       subject: 'secrets',
-      loss: `the machines are simulated, but ${file} is really rewritten`,
+      loss: `the machines are simulated, but the real ${file} will be overwritten`,
       hint: 'If a real cluster uses this bundle, you would lose access to that cluster.',
       need: 'required',
     });
@@ -121,13 +121,13 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
     ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
     ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),
   ];
-  const safeguard = `Commit ${file}. Older copies of it are out of date, including those in earlier backups.`;
+  const safeguard = `Commit ${file}. Older copies, including those in earlier backups, are now out of date.`;
   const hints = [
     ...plan.findings
       .filter(({ rule }) => rule === NOT_ROTATED)
       .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
     safeguard,
-    ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
+    ...(copy === undefined ? [] : [`An encrypted copy was saved to ${copy}.`]),
     ...(ids.includes('secrets-key')
       ? [
           'The old Secrets key stays for older backups. `ichor rotate secrets-key --drop-old` removes the key once those backups are gone.',
@@ -145,7 +145,7 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
 
   return {
     exit: 0,
-    message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,
+    message: `${isDrop ? 'dropped the Secrets key' : 'rotated'} ${titles.join(', ') || 'no further secret'}`,
     hint: hints.join('\n'),
     safeguard,
     next: configs.length > 0 ? configs.join(' && ') : undefined,

@@ -376,7 +376,7 @@ function addTask(
     because: BECAUSE,
     impact: 'live',
     waitsFor: plan.last,
-    waitingFor: 'the cluster to confirm it',
+    waitingFor: 'the step to complete',
     estimateMs,
   });
   waitForAdded(plan, draft.steps.length - 1);

@@ -76,7 +76,7 @@ function ageFindings({ name, key, newestPatch, isSupported }: Product, version: 
   if (!isSupported(version))
     findings.push({
       ...byRule('minor-without-support'),
-      message: `${name} ${minorOf(version)} gets no more patch releases`,
+      message: `${name} ${minorOf(version)} no longer receives patch releases`,
       hint: '`ichor outdated` shows the next versions.',
     });
 

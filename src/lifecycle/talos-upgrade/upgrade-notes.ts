@@ -76,7 +76,7 @@ export function newerReleaseFindings({ cluster, observation }: PlanInput): reado
     .flatMap((talos) => {
       const message = unknownReleaseText(talos);
       const hint =
-        'Check with `ichor outdated` that it exists, and read its release notes. A rehearsal accepts any version.';
+        'Run `ichor outdated` to check that this release exists, and read its release notes. `ichor rehearse` does not verify that a version exists.';
       return message === undefined ? [] : { ...byRule('talos-without-notes'), message, hint };
     });
 }
@@ -85,7 +85,7 @@ function unknownReleaseText(talos: string): string | undefined {
   if (isNewerThanCatalogue(talos)) return `this version of Ichor has no upgrade notes for Talos ${talos}`;
   const newest = recommendedRelease(talos);
   if (compareVersions(talos, newest) <= 0) return undefined;
-  return `this version of Ichor does not know Talos ${talos}. The newest patch release that it knows is ${newest}`;
+  return `this version of Ichor does not know Talos ${talos}. The latest known patch release is ${newest}`;
 }
 
 interface Node {

@@ -48,7 +48,11 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
         progress.outcomes.length === 0 ? `${cluster.name} has nothing left to wipe` : `${cluster.name} is destroyed`;
       const first = off ? 'Once the machines are powered on, ' : '';
       if (left.length === 0)
-        return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
+        return {
+          exit: 0,
+          message: done,
+          hint: `${first}To create a new cluster from the same cluster file, run \`ichor apply\`.`,
+        };
 
       return {
         exit: 0,

@@ -101,7 +101,7 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
 
 /** True if the user has consented to abandon an unreachable machine. */
 export function isForgotten(draft: Draft, node: string): boolean {
-  const loss = `Ichor does not wait for ${node}, which must never start with its old disk again`;
+  const loss = `Ichor will not wait for ${node}. Never boot that machine from its old disk again`;
   return requestConsent(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 

@@ -117,7 +117,7 @@ export function remove({
     end({ input, plan }) {
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, externalCleanupHint(input.cluster, node)].filter(Boolean).join(' ');
-      const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '. It did not answer, so this run did not wipe it' : ''}`;
+      const message = `${node} was removed from the cluster${deletesVm && !unwiped ? ', and its VM was deleted' : ''}${unwiped ? '. It did not answer, so this run did not wipe it' : ''}`;
       return { exit: 0, message, hint: hint === '' ? undefined : hint };
     },
   };

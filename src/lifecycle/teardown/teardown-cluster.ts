@@ -168,7 +168,7 @@ function refuseUnlisted(draft: Draft): void {
     );
 
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
-    const loss = `${name} is an etcd member that is not in the file, so Ichor does not wipe it. It must never start with its old disk again`;
+    const loss = `${name} is an etcd member that is not in the file, so Ichor does not wipe it. Never boot that machine from its old disk again`;
     requestConsent(draft, { action: 'forget', subject: name, loss, need: 'required' });
   }
 }

@@ -28,8 +28,8 @@ export function newDirectoryFindings({ steps }: Draft): readonly Finding[] {
 
   return [...groupBy(directories, ({ args }) => args.volume)].map(([id, alike]) => ({
     ...byRule('volume-on-ephemeral'),
-    message: `the data in ${mountPathOf(id)} of ${nodeNames(alike.map(({ node }) => node))} will be stored on EPHEMERAL, which a restore, reset or rebuild erases`,
-    hint: 'No etcd backup holds it. docs/guide/first-volume.md shows how to copy it out and back, or move it to a second disk.',
+    message: `the data in ${mountPathOf(id)} on ${nodeNames(alike.map(({ node }) => node))} will be stored on the EPHEMERAL partition, which is erased by a restore, reset or rebuild`,
+    hint: 'etcd backups do not include this data. To back it up or move it to a second disk, see docs/guide/first-volume.md.',
   }));
 }
 

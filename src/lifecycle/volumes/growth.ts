@@ -82,7 +82,7 @@ function cannotGrowFinding(
     return findingAboutNode(node, {
       ...byRule('volume-cannot-grow'),
       message: `${start}: it has neither an exact size nor \`grow\``,
-      hint: 'To keep its data, write `size` in place of the limits, or add `grow: true`.',
+      hint: 'To keep the data, set `size` instead of the limits, or add `grow: true`.',
     });
 
   return findingAboutNode(node, {
@@ -90,8 +90,8 @@ function cannotGrowFinding(
     message: `${start}: ${obstacleText(observed, present, free)}`,
     hint:
       free > MIB
-        ? `To keep its data, write a size of at most ${Math.floor((sizeBytes + free) / MIB)}MiB.`
-        : 'To keep its data, write its old size again, and add a second volume.',
+        ? `To keep the data, set a size of at most ${Math.floor((sizeBytes + free) / MIB)}MiB.`
+        : 'To keep the data, restore the previous size and add a second volume.',
   });
 }
 

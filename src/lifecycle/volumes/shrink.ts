@@ -17,8 +17,8 @@ export function shrinkFindings(node: NodeSpec, need: VolumeNeed): readonly Findi
   return [
     findingAboutNode(node, {
       ...byRule('volume-shrinks'),
-      message: `${node.name}: ${volume.id} is larger than the file allows, and Talos cannot shrink it`,
-      hint: `To keep its data, write \`${setting}\`.`,
+      message: `${node.name}: ${volume.id} is larger than the cluster file allows, and Talos cannot shrink it`,
+      hint: `To keep the data, set \`${setting}\`.`,
     }),
   ];
 }

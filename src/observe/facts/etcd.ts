@@ -45,14 +45,16 @@ function factOfMembership(
 
   switch (phase) {
     case 'preparing':
-      return unread('its etcd is waiting for its volume or its certificates');
+      return unread('etcd is still waiting for its volume or certificates');
     case 'joining':
       return memberId === ''
         ? read({ kind: 'none', service, problem: error || undefined }, from)
         : silent('Talos is removing its interrupted etcd learner');
     case 'learner':
     case 'member':
-      return silent(`it is an etcd ${phase}, and the service is ${etcd === undefined ? service : stateText(etcd)}`);
+      return silent(
+        `the node is an etcd ${phase}, but the service state is ${etcd === undefined ? service : stateText(etcd)}`,
+      );
     case 'leaving':
       return silent('it is leaving etcd');
     case 'left':

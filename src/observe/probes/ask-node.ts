@@ -76,7 +76,7 @@ async function askImage(probe: ProbeOfKind<'extension' | 'service'>, reader: Nod
     const found = extensions.find(({ name }) => name === probe.name);
     return found === undefined
       ? fails(`the extension ${probe.name} is not on the node`)
-      : holds(`the extension ${probe.name} is on the node, version ${found.version}`);
+      : holds(`the ${probe.name} extension is installed (version ${found.version})`);
   }
 
   const service = (await reader.services()).find(({ id }) => id === probe.id);
@@ -179,15 +179,15 @@ async function askWatchdog({ device, timeout }: ProbeOfKind<'watchdog'>, reader:
   };
   const state = await read('state');
   if (state === undefined) return fails(`there is no watchdog ${device}: specify its kernel module under \`driver\``);
-  if (state !== 'active') return fails(`${device} is ${state}: nothing resets the machine when Talos hangs`);
+  if (state !== 'active') return fails(`${device} is ${state}: nothing will reboot the machine if Talos hangs`);
 
   const wanted = Number((parseDuration(timeout) ?? 0n) / 1_000_000_000n);
   const running = Number(await read('timeout'));
   const left = await read('timeleft');
-  const text = `${device} is active, and resets the machine after ${running} s without Talos`;
-  if (!(running >= wanted && running < 2 * wanted)) return fails(`${text}; the file says ${timeout}`);
+  const text = `${device} is active and reboots the machine if Talos stops responding for ${running} s`;
+  if (!(running >= wanted && running < 2 * wanted)) return fails(`${text}, but the cluster file specifies ${timeout}`);
 
-  return holds(left === undefined ? text : `${text} (${left} s are left)`);
+  return holds(left === undefined ? text : `${text} (${left} s left)`);
 }
 
 async function askLink(probe: ProbeOfKind<'link' | 'link-address'>, reader: NodeReader): Promise<ProbeAnswer> {

@@ -7,6 +7,7 @@ import { sleep, type Clock } from '../../base/system.ts';
 import { pollUntilTrue } from './device.ts';
 import {
   METHOD_TITLES,
+  viaMethod,
   powerStateOf,
   type MethodReport,
   type PowerMethod,
@@ -35,7 +36,7 @@ const BMC_START_MS = 4 * 60_000;
 
 const PROGRESS_TEXTS: Readonly<Record<PowerVerb, string>> = {
   on: 'powering on',
-  off: 'cutting the power',
+  off: 'cutting power',
   shutDown: 'pressing the power button',
 };
 
@@ -66,7 +67,7 @@ export class PowerControl {
 
     const switchedOffOutlets = all.filter(({ seen }) => seen.reading?.isCut === true);
     for (const { method } of switchedOffOutlets) {
-      call.report(`switching the outlet on by ${METHOD_TITLES[method.name]}`);
+      call.report(`restoring power ${viaMethod(METHOD_TITLES[method.name])}`);
       await this.perform(method, call, { send: method.outlet?.restore, isDone: ({ isCut }) => isCut !== true });
     }
 
@@ -76,7 +77,7 @@ export class PowerControl {
     const able = all.filter(({ seen }) => seen.can.includes('on'));
     const untried = able.filter(({ method }) => !this.#triedPowerOnMethods.has(method));
     const by = await this.first(untried.length > 0 ? untried : able, call, async ({ method }) => {
-      call.report(`${PROGRESS_TEXTS.on} by ${METHOD_TITLES[method.name]}`);
+      call.report(`${PROGRESS_TEXTS.on} ${viaMethod(METHOD_TITLES[method.name])}`);
       if (method.outlet === undefined)
         await this.perform(method, call, { send: method.on, isDone: ({ state }) => state === 'on' });
       else await this.#cycleOutlet(method, call);
@@ -182,13 +183,13 @@ export class PowerControl {
   }
 
   #stop(method: PowerMethod, verb: 'off' | 'shutDown', call: PowerCall): Promise<void> {
-    call.report(`${PROGRESS_TEXTS[verb]} by ${METHOD_TITLES[method.name]}`);
+    call.report(`${PROGRESS_TEXTS[verb]} ${viaMethod(METHOD_TITLES[method.name])}`);
     const ms = verb === 'off' ? READ_BACK_MS : SHUTDOWN_TIMEOUT_MS;
     return this.perform(method, call, { send: method[verb], isDone: ({ state }) => state === 'off', ms });
   }
 
   async #cycleOutlet(method: PowerMethod, call: PowerCall): Promise<void> {
-    call.report(`switching the outlet off for ${this.#offMs / 1000} s by ${METHOD_TITLES[method.name]}`);
+    call.report(`cutting power for ${this.#offMs / 1000} s ${viaMethod(METHOD_TITLES[method.name])}`);
     const send = async (signal: AbortSignal): Promise<void> => method.outlet?.cycle(this.#offMs, signal);
     await this.perform(method, call, { send, isDone: ({ isCut }) => isCut === true, ms: this.#offMs });
     // Sleep instead of polling, because each read shortens the time that a Tasmota plug stays off.

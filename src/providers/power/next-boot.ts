@@ -4,7 +4,7 @@
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { PowerCall, PowerControl } from './control.ts';
-import { METHOD_TITLES, type BootChoice, type BootServer, type PowerMethod } from './port.ts';
+import { METHOD_TITLES, viaMethod, type BootChoice, type BootServer, type PowerMethod } from './port.ts';
 
 export interface NextBootOptions {
   readonly control: PowerControl;
@@ -77,7 +77,7 @@ export class NextBoot {
     return control.first(capableMethods, call, async ({ method }) => {
       const { insert, set, isReadBack } = method.boot ?? {};
       if (source === 'cd' && url !== undefined && insert !== undefined && !this.#methodsWithMedia.has(method)) {
-        call.report(`inserting the ISO by ${METHOD_TITLES[method.name]}`);
+        call.report(`inserting the ISO ${viaMethod(METHOD_TITLES[method.name])}`);
         // Record the insert before the call, since the response may be lost.
         this.#methodsWithMedia.add(method);
         await insert(url, call.signal);
@@ -86,7 +86,7 @@ export class NextBoot {
       if (set === undefined) return;
 
       if (!this.#methodsWithOverride.has(method))
-        call.report(`setting the next boot to ${source} by ${METHOD_TITLES[method.name]}`);
+        call.report(`setting the next boot to ${source} ${viaMethod(METHOD_TITLES[method.name])}`);
       this.#methodsWithOverride.add(method);
       const send = (signal: AbortSignal): Promise<void> => set(choice, signal);
 

@@ -118,6 +118,12 @@ export const METHOD_TITLES: Readonly<Record<MethodName, string>> = {
   netboot: 'the boot server',
 };
 
+/** Says how a machine is switched, as in "via the Shelly plug". `title` is one of `METHOD_TITLES`, or "hand". */
+export function viaMethod(title: string): string {
+  if (title === 'hand') return 'by hand';
+  return title === METHOD_TITLES.shelly || title === METHOD_TITLES.tasmota ? `via the ${title} plug` : `via ${title}`;
+}
+
 /** The power state according to the first method that reports one. */
 export function powerStateOf({ methods }: Pick<PowerReport, 'methods'>): { state: PowerState; by?: MethodName } {
   const known = methods.find(({ reading }) => reading !== undefined && reading.state !== 'unknown');

@@ -31,7 +31,7 @@ export async function provideImage(
   const present = await find();
   if (present !== undefined) return requireCompleteImage(present, MIN_IMAGE_BYTES);
 
-  report(`${host} downloads ${url}`);
+  report(`${host} is downloading ${url}`);
   const task = await session.download(host, { storage, content, url, fileName }, { signal });
   let failure: unknown;
 

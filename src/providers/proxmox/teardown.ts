@@ -38,7 +38,7 @@ export async function deletePlanned(work: VmContext, planned: PlannedVm): Promis
   if (locked !== undefined) return locked;
 
   const { host } = reading;
-  work.report(`${host} deletes VM ${vmid}`);
+  work.report(`deleting VM ${vmid} on ${host}`);
   await awaitVmTask(work, `deleting VM ${vmid} on ${host}`, await session.destroy(host, vmid, { signal }));
   await refuseLeftovers(work, host, planned.volumes);
 

@@ -101,7 +101,7 @@ export const FILE_RULES = {
   'sops-file-changed': [
     'warning',
     'A SOPS file that the cluster file refers to differs between the revisions of an offline plan. The plan exits with 2.',
-    'Run `ichor plan` with the key against the cluster.',
+    'Run `ichor plan` with the decryption key and access to the cluster.',
     'in-plan',
   ],
   'texts-not-examined': [

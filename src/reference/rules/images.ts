@@ -277,7 +277,7 @@ export const IMAGE_RULES = {
   ],
   'minor-without-support': [
     'notice',
-    'The plan upgrades to a minor of Talos or Kubernetes that gets no more patch releases.',
+    'The plan upgrades to a Talos or Kubernetes minor version that no longer receives patch releases.',
     'Go on to the next minor when this upgrade is done.',
   ],
   'talos-without-notes': [

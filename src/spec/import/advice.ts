@@ -24,7 +24,11 @@ function unsharedLinkNotes({ nodes }: FactoredSpec): readonly ImportNote[] {
   return nodes
     .filter(({ values }) => 'links' in values)
     .map(({ name }) =>
-      reviewNote(name, '`links`', 'no class defines these links, so they must be repeated for each new node'),
+      reviewNote(
+        name,
+        '`links`',
+        'these links are not defined in a node class, so you will need to repeat them for each new node',
+      ),
     );
 }
 

@@ -6,7 +6,7 @@ describe('pinned Kubernetes images', () => {
   test.each([
     ['machine: { kubelet: { image: "ghcr.io/siderolabs/kubelet:latest" } }', 'has no version as its tag'],
     ['cluster: { apiServer: { image: "registry.k8s.io/kube-apiserver@sha256:00" } }', 'has no version as its tag'],
-    ['cluster: { scheduler: { image: "registry.k8s.io/kube-scheduler:v1.30.0" } }', 'runs Kubernetes 1.31 to 1.36'],
+    ['cluster: { scheduler: { image: "registry.k8s.io/kube-scheduler:v1.30.0" } }', 'supports Kubernetes 1.31 to 1.36'],
   ])('%s is refused by a running Talos', async (patch, why) => {
     const findings = await lintWith(`patches:\n  - ${patch}\n`);
 

@@ -168,6 +168,6 @@ spec:
 
   const inside = await applied(text, { addonSources });
 
-  expect(JSON.stringify(inside.events).match(/flux \S+ runs/)?.[0]).toBe('flux 2.8.8 runs');
+  expect(JSON.stringify(inside.events).match(/flux \S+ is running/)?.[0]).toBe('flux 2.8.8 is running');
   expect(await planned(text, { inside, addonSources })).toEqual([]);
 }, 600_000);

@@ -94,7 +94,7 @@ test('after a revert, the previous file has nothing to do, and a correction take
 });
 
 test.each([
-  ['a new version', fileWith(NATIVE, { version: '1.20.6' }), /changes the version/],
+  ['a new version', fileWith(NATIVE, { version: '1.20.6' }), /installs a different version/],
   [
     'a switch of kubeProxy',
     fileWith(NATIVE).replace('cni:', 'kubeProxy: false, cni:'),

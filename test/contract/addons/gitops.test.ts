@@ -45,7 +45,7 @@ test('Argo CD is installed after the network, and the run ends after its first s
 
   expect(result.exit, result.message).toBe(0);
   expect(end).toMatchObject({
-    evidence: expect.stringContaining('first sync is only simulated'),
+    evidence: expect.stringContaining('first sync was simulated'),
   });
   expect(result.outcomes.map(({ step }) => outcomeOf(step).next).join()).toContain('argocd-initial-admin-secret');
   expect(installed).toContainEqual(

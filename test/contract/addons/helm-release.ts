@@ -23,7 +23,7 @@ const { signal } = new AbortController();
 const namespace = 'kube-system';
 const AGENT = { apiVersion: 'apps/v1', plural: 'daemonsets', namespace, name: 'cilium' };
 const CONFIG = { apiVersion: 'v1', plural: 'configmaps', namespace, name: 'cilium-config' };
-const RESTART = 'restart the pods of Cilium whose config changes';
+const RESTART = 'restart the Cilium pods affected by the changes';
 
 export function chartTools(bench: ChartBench) {
   const { session, helm, repository, clock } = bench;

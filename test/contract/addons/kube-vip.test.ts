@@ -32,7 +32,7 @@ test('the VIP comes with kube-vip, which no node waits for, and moves to another
   const { conditions } = await cluster.status();
   expect(conditions.find(({ name }) => name === 'endpoint')).toMatchObject({
     state: 'succeeded',
-    message: expect.stringContaining(`${VIP}, held by ${owner}, answers on 6443`),
+    message: expect.stringContaining(`${VIP} (held by ${owner}) answers on port 6443`),
   });
 
   const drill = await drillVip(cluster);

@@ -14,13 +14,13 @@ test('three control planes come up with Cilium, then Argo CD, behind a VIP that 
   const status = await ichor('status --evidence');
   const { observation } = JSON.parse((await ichor('status --output json')).replace(/^[^{]*/, ''));
 
-  expect(run).toMatch(/10\.0\.4\.101 serves Kubernetes.*install Cilium.*pods reach one another.*install Argo CD/);
-  expect(run).toMatch(/first sync is only simulated.*argocd-initial-admin-secret/);
+  expect(run).toMatch(/Kubernetes \S+ is up at 10\.0\.4\.101.*install Cilium.*pods reach one another.*install Argo CD/);
+  expect(run).toMatch(/first sync was simulated.*argocd-initial-admin-secret/);
 
   for (const seen of [
-    /10\.0\.4\.100, held by cp-\d, answers/,
+    /10\.0\.4\.100 \(held by cp-\d\) answers/,
     /cilium is ready/i,
-    /static pods run/,
+    /static pods are running/,
     /GitOps is in sync/,
   ])
     expect(status).toMatch(seen);

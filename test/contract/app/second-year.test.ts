@@ -145,7 +145,7 @@ test('setup 1, whose three volumes fill its only disk', { timeout: 300_000 }, as
 
   await resize('600GB');
   expect(await ichor('plan', 4)).toMatch(
-    /cannot grow .* between it and u-local-path-provisioner.* write its old size again/,
+    /cannot grow .* between it and u-local-path-provisioner.* restore the previous size/,
   );
 
   await resize('500GB');

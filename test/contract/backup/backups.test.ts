@@ -187,7 +187,7 @@ test('a rehearsal decrypts a Secret with the bundle in the backup, and says that
 
   expect(code).toBe(0);
   expect(stdout).toContain(
-    "The key key2 in the backup's secrets.yaml decrypts the Secret kube-system/bootstrap-token-",
+    `Key "key2" from the backup's secrets.yaml successfully decrypted Secret kube-system/bootstrap-token-`,
   );
   expect(stdout).toContain('The backup was not loaded into etcd');
 });
@@ -218,7 +218,7 @@ test("an earlier version's .db.age copy is restored, and without recipients the 
     'restore etcd-2026-03-04T05-06-07.db.age --yes --confirm overwrite:etcd,erase:cp-1',
   );
 
-  expect(text).toContain('lab runs with the data from 2026-03-04 05:06 UTC');
+  expect(text).toContain('lab is running with the data from 2026-03-04 05:06 UTC');
   const [copy] = /\S+before-recovery\.tar$/m.exec((await world.lab.ichor('backup list')).text) ?? [];
   expect(JSON.parse((await world.offline(`backup verify ${copy} --output json`)).stdout)).toMatchObject({
     files: ['cluster.yaml'],

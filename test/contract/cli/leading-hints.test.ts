@@ -80,7 +80,7 @@ test.each([
   const { ichor, edit } = await running(file('', `volumes: { data: { disk: { serial: D }, ${before} } },`));
   await edit(before, after);
 
-  expect(await ichor('apply --yes', 4)).toMatch(new RegExp(`To keep its data, write \`${before}\`.*--confirm erase:`));
+  expect(await ichor('apply --yes', 4)).toMatch(new RegExp(`To keep the data, set \`${before}\`.*--confirm erase:`));
 
   await edit(after, before);
   expect(await ichor('plan')).toContain('Nothing to do');

@@ -122,7 +122,7 @@ describe('a screen', { timeout: 300_000 }, () => {
     expect(count(asked, /\[y\/N\]/)).toBe(1);
 
     const refused = await screenOf(place, 'apply', 4);
-    expect(lastLine(refused)).toBe('  hint: To give it, run the command again with `--yes --confirm reboot:cp-1`.');
+    expect(lastLine(refused)).toBe('  hint: To confirm, run the command again with `--yes --confirm reboot:cp-1`.');
 
     const confirmed = await screenOf(place, 'apply --yes --confirm reboot:cp-1', 0);
     for (const screen of [asked, refused, confirmed]) expect(count(screen, outage), screen).toBe(1);

@@ -153,7 +153,7 @@ test('a Strix Halo has its driver, devices and memory arguments after boot; no d
   expect(found?.state).toBe('succeeded');
   expect(found?.evidence).toEqual(
     expect.arrayContaining([
-      'cp-1: the extension amdgpu is on the node, version 1.13.9',
+      'cp-1: the amdgpu extension is installed (version 1.13.9)',
       'cp-1: the running command line has ttm.pages_limit=33554432',
       'cp-1: a PCI device of vendor 1002 is bound to the driver amdgpu',
       'cp-1: /dev/kfd exists',
@@ -205,11 +205,11 @@ features:
 
   expect(before.get('feature-iscsi')).toMatchObject({
     state: 'succeeded',
-    evidence: ['w-1: the extension iscsi-tools is on the node, version 1.13.9', 'w-1: ext-iscsid is Running'],
+    evidence: ['w-1: the iscsi-tools extension is installed (version 1.13.9)', 'w-1: ext-iscsid is Running'],
   });
   expect(before.get('feature-watchdog')?.evidence).toEqual([
     'w-1: WatchdogTimerStatuses timer exists',
-    'w-1: watchdog0 is active, and resets the machine after 300 s without Talos',
+    'w-1: watchdog0 is active and reboots the machine if Talos stops responding for 300 s',
   ]);
   expect(after.get('feature-iscsi')).toMatchObject({ state: 'running', message: '0 of 1 nodes; unknown for w-1' });
 });
@@ -275,7 +275,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
       'cp-1: the volume u-data is ready',
       'cp-1: local-path-provisioner creates volumes in /var/mnt/data, where u-data is mounted',
       'cluster: StorageClass local-path has the provisioner rancher.io/local-path',
-      'cluster: 1 of 1 pods app=local-path-provisioner in storage are Ready',
+      'cluster: 1 of 1 pods matching app=local-path-provisioner in storage are Ready',
     ],
   });
   expect(observation.nodes[0]?.facts.volumes).toMatchObject({

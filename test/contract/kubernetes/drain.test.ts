@@ -86,7 +86,7 @@ describe('a worker that is rebooted', () => {
     const result = await reboot('w-1');
 
     expect(before[1]).toEqual(['w-1', 'w-2']);
-    expect(result, result.message).toMatchObject({ exit: 0, message: 'w-1 has rebooted and is back' });
+    expect(result, result.message).toMatchObject({ exit: 0, message: 'w-1 has rebooted and is back up' });
     expect(boots(1)).toBe(before[0] + 1);
     expect(await nodesOf('web')).toEqual(['w-2', 'w-2']);
     expect(home.clock.now() - before[2]).toBeGreaterThan(240_000);

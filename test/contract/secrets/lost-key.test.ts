@@ -10,7 +10,7 @@ test('the error names a command that gives a bundle which opens, and fits the cl
   for (const name of ['.config', 'Library']) rmSync(join(folder, 'home', name), { recursive: true, force: true });
 
   const said = (await ichor('status', 1)).replaceAll(/\s+/g, ' ');
-  const [, command] = /is lost, run `ichor ([^`]+)`/.exec(said) ?? [];
+  const [, command] = /admin talosconfig, run `ichor ([^`]+)`/.exec(said) ?? [];
   expect(command).toBeDefined();
 
   mkdirSync(join(folder, 'empty'));

@@ -50,7 +50,7 @@ test.each(['--git', '--staged'])(
     const said = await ichor(`secrets check ${flag}`, { cwd: 'talos', code: 1 });
 
     expect(said).toContain('ichor secrets encrypt ../kubernetes/db.yaml');
-    expect(said).toMatch(/Searched \d+ \w+ files of the whole repository, and skipped 1 /);
+    expect(said).toMatch(/Searched \d+ \w+ files across the repository, and skipped 1 /);
     expect(said).not.toContain('untracked.yaml');
   },
 );
@@ -118,8 +118,11 @@ test('a reference is searched for on any branch, no value reaches Git, and the h
   chmodSync(join(bin, 'git'), 0o755);
   const env = { A: CANARY, PATH: `${bin}:${process.env['PATH']}` };
 
-  expect(await ichor('secrets check --staged', { env })).toContain('No history was searched.\nno errors or warnings');
+  expect(await ichor('secrets check --staged', { env })).toContain(
+    'The Git history was not searched.\nno errors or warnings',
+  );
   expect(read('../bin/calls')).not.toMatch(/rev-list| log /);
+
   const said = await ichor('secrets check --git', { env });
 
   expect(said).toContain('{ env: A } (committed as run.sh)');

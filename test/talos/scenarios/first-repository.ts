@@ -139,7 +139,7 @@ export async function informWitness(lab: Lab): Promise<void> {
 
 /** The simulated Flux reads nothing from Git, and the run says so. Returns the ending of the next run. */
 async function deployInPlaceOfFlux(lab: Lab, ending: string): Promise<string> {
-  expect(ending).toContain('hello is not reachable yet: a simulated cluster deploys nothing from Git');
+  expect(ending).toContain('hello is not reachable yet: a simulated cluster does not deploy from Git');
   const paths = {
     namespace: '/api/v1/namespaces/hello',
     deployment: '/apis/apps/v1/namespaces/hello/deployments/hello',

@@ -114,7 +114,7 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
 
 /** The nodes that refused the old secret. Their order is the file's, which depends on how earlier scenarios grew the cluster. */
 function refusing(text: string, title: string): readonly string[] {
-  return new RegExp(`the old ${title} is refused by (.+)`).exec(text)?.[1]?.split(', ') ?? [];
+  return new RegExp(`the old ${title} is rejected by (.+)`).exec(text)?.[1]?.split(', ') ?? [];
 }
 
 async function expectPodsReady(lab: Lab): Promise<void> {

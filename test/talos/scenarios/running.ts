@@ -32,7 +32,7 @@ export const defrag: Scenario = {
     const { text } = await lab.ichor('etcd defrag --yes');
 
     for (const node of lab.controlPlanes) {
-      expect(text).toMatch(new RegExp(`${node}: its database size went from [\\d.]+ MB`));
+      expect(text).toMatch(new RegExp(`${node}: database size went from [\\d.]+ MB`));
       expect(await lab.witness.get(configMapPath('before-defrag'), node)).toBeDefined();
     }
   },

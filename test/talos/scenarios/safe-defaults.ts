@@ -67,7 +67,7 @@ export const killedRestore: Scenario = {
     const location = await takeBackup(lab);
     const restore = `restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`;
     const killed = lab.start(restore);
-    expect(await killed.says(/cp-1 has no etcd data/)).toBe(true);
+    expect(await killed.says(/cp-1.*no etcd data remains/)).toBe(true);
 
     await killed.stop('SIGKILL');
 

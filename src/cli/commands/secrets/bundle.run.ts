@@ -77,7 +77,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   await reportAccess(context, to);
   if (flags.output === 'json') return printJson(context, { file: to, isEncrypted: created.isEncrypted });
 
-  const next = to === named ? '' : ` Add it to the cluster file: secrets: ${to}`;
+  const next = to === named ? '' : ` Add \`secrets: ${to}\` to the cluster file.`;
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);
 }
 

@@ -53,13 +53,13 @@ function searchedLines(
   if (files !== undefined) {
     const skipped = files.skipped === 0 ? '' : `, and skipped ${files.skipped} (binary, over 64 MiB or a submodule)`;
     lines.push(
-      `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} of the whole repository${skipped}.`,
+      `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} across the repository${skipped}.`,
     );
   }
 
   if (accepted !== undefined) lines.push(`Accepted by .gitattributes: ${shortList(accepted)}.`);
   if (encrypted > 0) lines.push(`Checked the recipients of ${counted(encrypted, 'SOPS file')}.`);
-  lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history, true));
+  lines.push(history === undefined ? 'The Git history was not searched.' : searchedHistoryText(history, true));
   if (unread.length > 0) lines.push(`Ichor cannot read ${shortList(unread)}, so it did not search for those secrets.`);
 
   return lines;

@@ -101,7 +101,7 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
   }
 
   await replacePrivateFile(resolve(this.cwd, to), content);
-  say(this, `Wrote ${to} in the clear (mode 0600).`);
+  say(this, `Wrote ${to} unencrypted (mode 0600).`);
 }
 
 export async function runRotate(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {

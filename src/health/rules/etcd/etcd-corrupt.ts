@@ -8,7 +8,7 @@ export const etcdCorrupt: Rule = {
   component: 'etcd',
   reads: ['symptoms'],
   title: "An etcd member's data is inconsistent with the other members",
-  why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
+  why: 'etcd has raised a CORRUPT alarm and is rejecting writes. A failing disk or memory is the usual cause.',
   settings: [],
   remedy: [
     inspect('ichor etcd alarms'),

@@ -6,9 +6,9 @@ export const chainItemMissing: Rule = {
   component: 'upkeep',
   reads: ['objects'],
   title: 'The bootstrap chain lists a release that is not in Git',
-  why: 'Nothing fails now, but a rebuild stops at this item.',
+  why: 'Nothing is failing now, but a rebuild would stop at this item.',
   remedy:
-    'If you removed the release on purpose, remove the item from the file that lists it. Otherwise restore the release, or correct the name.',
+    'If you removed the release on purpose, remove it from the bootstrap chain too. Otherwise, restore the release or correct its name.',
   settings: [],
   severity: 'warning',
   find: onCluster(({ missingChainItems = [] }) => ({

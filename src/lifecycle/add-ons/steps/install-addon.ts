@@ -244,7 +244,7 @@ function judgeWithoutPods({ args }: InstallStep, { platform }: SeenAddon): Judge
   if (args.isHeldBack === true) return done(`${args.title} is installed, but its machine config is still on hold`);
   if (args.onlySyncs === true && platform.leftToGit === undefined) return done(`${args.title} has no repository yet`);
 
-  return args.runsNoPods === true ? done(`${args.title} is applied`) : undefined;
+  return args.runsNoPods === true ? done(`applied ${args.title}`) : undefined;
 }
 
 function judgeNodes(step: InstallStep, { nodes, state, agent }: SeenAddon): Judgement | undefined {
@@ -276,10 +276,10 @@ function nextText({ isUpdate, isUnfinished, next }: InstallStep['args']): string
 
 function runsText(args: InstallStep['args'], { installed }: AddonState): string {
   const { addon, title, isUpdate } = args;
-  const runs = `${installed?.title ?? title} runs`;
+  const runs = `${installed?.title ?? title} is running`;
   if (addon !== 'gitops') return runs;
-  const state = installed?.isSyncSimulated ? 'only simulated' : 'healthy';
-  const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync is ${state}` : '';
+  const state = installed?.isSyncSimulated ? 'was simulated' : 'is healthy';
+  const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync ${state}` : '';
   return runs + sync;
 }
 

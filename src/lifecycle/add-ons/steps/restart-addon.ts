@@ -29,7 +29,7 @@ export const restartAddon = defineStep<RestartStep>({
     restartsCni: args.addon === 'cni',
     disruptsPods: args.disruptsPods === true,
   }),
-  describe: ({ args }) => `restart ${args.workloads?.join(', ') ?? `the pods of ${args.title} whose config changes`}`,
+  describe: ({ args }) => `restart ${args.workloads?.join(', ') ?? `the ${args.title} pods affected by the changes`}`,
   judge,
   action: { run },
 });

@@ -178,7 +178,7 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
         : `no test on ${untried.join(', ')} has shown yet that ${proof.what}`,
     impact: 'none',
     waitsFor: [...installs.map(({ id }) => id), ...(needsNoNetwork === true ? networkSteps(draft) : [])],
-    waitingFor: `short-lived pods to show that ${proof.what}`,
+    waitingFor: `test pods to confirm that ${proof.what}`,
     estimateMs: ESTIMATES_MS.tryAddon,
   });
 }

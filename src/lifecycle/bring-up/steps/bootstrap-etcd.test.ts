@@ -40,10 +40,10 @@ testAdmit(bootstrapEtcd, ARGS, [
   ['the other one is a member', seen(EMPTY, secure('cp-2', VOTER)), 'etcd on cp-2 to answer'],
   ['the other one is a learner', seen(EMPTY, secure('cp-2', LEARNER)), 'etcd on cp-2 to answer'],
   ['the other one has data', seen(EMPTY, secure('cp-2', SILENT_ETCD)), 'etcd on cp-2 to answer'],
-  ['the etcd of the other one was not read', seen(EMPTY, secure('cp-2')), 'no etcd exists on cp-2'],
-  ['the other one is away', seen(EMPTY, away('cp-2')), 'no etcd exists on cp-2'],
-  ['another cluster answers for the other one', seen(EMPTY, foreign('cp-2')), 'no etcd exists on cp-2'],
-  ['the other one was not observed', seen(EMPTY), 'no etcd exists on cp-2'],
+  ['the etcd of the other one was not read', seen(EMPTY, secure('cp-2')), 'no etcd data on cp-2'],
+  ['the other one is away', seen(EMPTY, away('cp-2')), 'no etcd data on cp-2'],
+  ['another cluster answers for the other one', seen(EMPTY, foreign('cp-2')), 'no etcd data on cp-2'],
+  ['the other one was not observed', seen(EMPTY), 'no etcd data on cp-2'],
 ]);
 
 const ALONE = { controlPlanes: ['cp-1'], confirmed: [] };

@@ -3,6 +3,7 @@
  * every control plane and show that none has etcd data or is a member.
  */
 import { IchorError } from '../../../base/errors.ts';
+import { groupBy, nodesInProse } from '../../../base/node-names.ts';
 import { hasLeftEtcd } from '../../../observe/facts/node-state.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { changeNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
@@ -92,7 +93,7 @@ async function hasReceivedBootstrap({ session, options }: OpenNode): Promise<boo
 }
 
 function startText({ node }: Step): string {
-  return `etcd on ${node} to start, after it has pulled its image`;
+  return `etcd on ${node} to start (after pulling its image)`;
 }
 
 function etcdServiceFailure(node: NodeObservation | undefined): string | undefined {
@@ -105,7 +106,7 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   if (etcd?.kind === 'member' && !etcd.self.learner) {
     return etcd.healthy
-      ? done(`etcd member ${etcd.self.id} on ${step.node} is healthy`)
+      ? done(`etcd member ${etcd.self.id} is healthy`)
       : pending(`etcd on ${step.node} to become healthy`);
   }
 
@@ -151,13 +152,17 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
         hint: `\`ichor status --node ${name}\` shows the state of its etcd service.`,
       };
 
-    if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(name, `${name} (${presence.why})`);
+    if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(name, presence.why);
   }
 
   if (unknown.size > 0) {
+    const groups = [...groupBy(unknown, ([, why]) => why)].map(
+      ([why, alike]) => `${nodesInProse(alike.map(([name]) => name))} (${why})`,
+    );
+
     return {
       kind: 'wait',
-      waitingFor: `proof that no etcd exists on ${[...unknown.values()].join(', ')}`,
+      waitingFor: `confirmation that there is no etcd data on ${groups.join(', ')}`,
       hint: unknownEtcdHint([...unknown.keys()], observation),
     };
   }

@@ -27,7 +27,7 @@ const OLD_LEARNER: Facts = {
 
 testJudge(joinEtcd, {}, [
   ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'healthy voting member'],
-  ['a learner carries no quorum', seen(secure('cp-1', LEARNER)), 'pending', 'to become a voter'],
+  ['a learner carries no quorum', seen(secure('cp-1', LEARNER)), 'pending', 'to become a voting member'],
   ['a learner that Talos no longer promotes', seen(secure('cp-1', OLD_LEARNER)), 'replan', 'stays a learner'],
   ['a voter that is not healthy', seen(secure('cp-1', SICK_VOTER)), 'pending', 'to become healthy'],
   ['an etcd that does not answer', seen(secure('cp-1', SILENT_ETCD)), 'pending', 'no leader'],

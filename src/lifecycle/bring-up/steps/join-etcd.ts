@@ -62,7 +62,7 @@ function judgeAbsent(step: JoinStep, etcd: EtcdOfKind<'none'>, observation: Obse
   const learner = learnerIn(observation);
   if (learner !== undefined)
     return pending(
-      `etcd on ${step.node} to join, after ${learner.hostname || 'the member that is joining'}: etcd accepts one new member at a time`,
+      `etcd on ${step.node} to join after ${learner.hostname || 'the member that is joining'} (etcd accepts one new member at a time)`,
     );
 
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
@@ -98,5 +98,5 @@ function judgeLearner(step: NodeStep, etcd: EtcdOfKind<'member'>, observation: O
         kind: 'replan',
         why: 'its etcd stays a learner, because Talos stops trying to promote a learner once the node restarts. The node has to rejoin etcd',
       }
-    : pending(`etcd on ${step.node} to become a voter: its member ${etcd.self.id} is new and still a learner`);
+    : pending(`etcd on ${step.node} to become a voting member (${etcd.self.id} is still a learner)`);
 }

@@ -17,7 +17,7 @@ export const kubernetesApi = defineStep<ClusterStep>({
 function judge(_step: ClusterStep, observation: Observation): Judgement {
   const kubernetes = observation.kubernetes;
   if (kubernetes.kind === 'read')
-    return done(`${kubernetes.value.server} serves Kubernetes ${kubernetes.value.version}`);
+    return done(`Kubernetes ${kubernetes.value.version} is up at ${kubernetes.value.server}`);
 
   // A refused connection is normal at the start of a bring-up.
   const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server is listening yet' : kubernetes.why;

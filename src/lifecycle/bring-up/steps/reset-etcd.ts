@@ -62,7 +62,7 @@ function judge(step: ResetEtcdStep, observation: Observation, before?: Observati
 
   const etcd = node.facts.etcd;
   if (etcd.kind === 'unread') return pending(`${step.node} to show that its etcd is empty (${etcd.why})`);
-  if (etcd.value.kind === 'none') return done(`${step.node} has no etcd data`);
+  if (etcd.value.kind === 'none') return done('no etcd data remains');
   if (!hasRebooted(node, before)) return due(`etcd on ${step.node} to be wiped`);
 
   const message = `${step.node} has rebooted and still has its etcd data`;

@@ -24,7 +24,7 @@ testJudge(waitConfigured, { installs: true, disk: '/dev/sda' }, [
   ['it runs from its disk', seen(secure('cp-1', RUNNING, DISK)), 'done', 'running from /dev/sda'],
   ['it installs', seen(secure('cp-1', stage('installing'), DISK)), 'pending', 'to be installed'],
   ['it reboots', seen(secure('cp-1', stage('rebooting'), DISK)), 'pending', 'to finish rebooting'],
-  ['it has yet to reboot', seen(secure('cp-1', unmet('reboot', 'installed'), DISK)), 'pending', 'from its disk'],
+  ['it has yet to reboot', seen(secure('cp-1', unmet('reboot', 'installed'), DISK)), 'pending', 'from disk'],
   ['Talos tries again', seen(secure('cp-1', unmet('install', 'failed: no route'), DISK)), 'pending', 'no route'],
   ['it runs from memory', seen(secure('cp-1', RUNNING, FROM_MEMORY)), 'pending', 'runs from memory'],
   ['the install failed', seen(secure('cp-1', stage('installing'), FAILED)), 'failed', 'no disk matched'],

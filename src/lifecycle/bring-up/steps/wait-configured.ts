@@ -60,7 +60,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage (${whyUnread(node.facts.stage)})`);
 
-  const pull = install?.pull === undefined ? '' : ` (pulling its installer: ${install.pull})`;
+  const pull = install?.pull === undefined ? '' : ` (pulling the installer: ${install.pull})`;
   if (stage.stage === 'installing') return pending(`${step.node} to be installed${pull}`);
   if (!CONFIGURED_STAGES.has(stage.stage)) return pending(`${step.node} to finish ${stage.stage}`);
 
@@ -68,7 +68,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
   if (own !== undefined) return judgeUnattended(step, own.reason, pull);
 
   const reboot = stage.unmet.find((condition) => condition.name === 'reboot');
-  if (reboot) return pending(`${step.node} to reboot from its disk (${reboot.reason})`);
+  if (reboot) return pending(`${step.node} to reboot from disk (${reboot.reason})`);
 
   return judgeDisk(step, node, stage.stage);
 }
@@ -80,7 +80,7 @@ const PATIENCE_MS = { pending: 2 * 60_000, failed: 20_000 } as const;
 function judgeUnattended(step: WaitStep, reason: string, pull: string): Judgement {
   const phase = (['pending', 'failed'] as const).find((word) => reason.startsWith(`${word}: `));
   if (phase === undefined)
-    return pending(`${step.node} to be installed and to reboot from its disk${pull === '' ? ` (${reason})` : pull}`);
+    return pending(`${step.node} to install Talos and reboot from disk${pull === '' ? ` (${reason})` : pull}`);
 
   const trouble = reason.slice(phase.length + 2);
   return {

@@ -27,8 +27,8 @@ export const beginMigration = defineStep<BeginStep>({
   describe: ({ args }) => `prepare the move from flannel to ${args.title}`,
   outcome: ({ args: { title, installer, outageMs, reboots } }) => ({
     goal: migrationGoal(title),
-    does: installer === 'ichor' ? [`pull the images of ${title}`] : [],
-    irreversible: `Ichor cannot return to flannel once ${title} is installed`,
+    does: installer === 'ichor' ? [`pull the ${title} images`] : [],
+    irreversible: `Ichor cannot switch back to flannel once ${title} is installed`,
     unavailable: reboots.length > 0 && {
       what: 'all pods, Services and DNS',
       when: `for about ${roughDuration(outageMs)}`,

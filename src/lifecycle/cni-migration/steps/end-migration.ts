@@ -12,7 +12,7 @@ export const endMigration = defineStep<ClusterStep<{ isResumed: boolean }>>({
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
   traits: ({ args }) => ({ affectsTraffic: args.isResumed, restoresTraffic: args.isResumed }),
-  describe: () => 'end the CNI migration',
+  describe: () => 'finish the CNI migration',
   judge(step, { platform, flannel }) {
     if (platform?.kind !== 'read' || flannel?.kind === 'unread') return pending('the Kubernetes API');
     return flannel?.value.begun === undefined ? done('migration finished') : due(step.waitingFor);

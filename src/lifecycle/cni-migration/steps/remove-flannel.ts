@@ -37,11 +37,11 @@ function subjectOf({ args }: RemoveStep): string {
 }
 
 function judge(step: RemoveStep, { flannel }: Observation): Judgement {
-  if (flannel?.kind !== 'read') return pending(`the objects of flannel (${flannel?.why ?? 'not read'})`);
+  if (flannel?.kind !== 'read') return pending(`the flannel objects (${flannel?.why ?? 'not read'})`);
   const { hasObjects, hasProxy } = flannel.value;
   return hasObjects || (hasProxy && step.args.removesProxy)
     ? due(`${subjectOf(step)} to be gone`, '`kubectl -n kube-system get pods -o wide` shows the pods that are left.')
-    : done(`the cluster no longer has ${subjectOf(step)}`);
+    : done(`${subjectOf(step)} removed`);
 }
 
 async function run({ args }: RemoveStep, context: StepContext): Promise<ActionOutcome> {

@@ -90,7 +90,7 @@ export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
 
 /** Returns the consent to destroy the cluster. It is the only one that lets a teardown give up etcd's quorum. */
 export function destroyConsent(cluster: string): Consent {
-  const loss = `this destroys the cluster ${cluster}. All etcd data is lost, and all pods stop without a drain`;
+  const loss = `this destroys the cluster ${cluster}. All etcd data will be lost, and all pods will be stopped without a drain`;
   return { action: 'destroy', subject: cluster, loss, need: 'required' };
 }
 

@@ -117,7 +117,7 @@ export class StepReport {
     const waitedMs = monotonic(this.#engine.clock) - (this.#wait?.since ?? 0);
     const leftMs = Math.min(this.#kind.deadlineMs - spentMs, (patienceMs ?? Infinity) - waitedMs);
     const seen = singleLine(note === undefined ? what : `${what}; ${note}`);
-    this.progress(`still waiting for ${seen}. The step gives up in ${roughDuration(Math.max(0, leftMs))}`);
+    this.progress(`still waiting for ${seen}. This step will time out in ${roughDuration(Math.max(0, leftMs))}`);
   }
 
   /** Reports that the step queues behind other steps. */

@@ -20,7 +20,7 @@ export function endpointGapFindings(
 
   const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
   const what = 'the Kubernetes API';
-  const when = `${plural(count, 'once', `${count} times`)} for 20 to 50 s, while the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`;
+  const when = `${count === 2 ? 'twice' : plural(count, 'once', `${count} times`)} for 20 to 50 s, while the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`;
 
   return [
     {

@@ -215,7 +215,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
 
 /** Returns the loss of the consent to take a cluster's only control plane down. */
 export function onlyControlPlaneLoss(node: string): string {
-  return `${node} is the only control plane: while it is down, etcd and the Kubernetes API are down too`;
+  return `${node} is the only control plane, so etcd and the Kubernetes API are unavailable while it is down`;
 }
 
 export function isOnlyVoter(node: string, observation: Observation): boolean {

@@ -370,7 +370,7 @@ function warnIfNoLease(session: Session, { input: { observation } }: Reading): v
 }
 
 function noLeaseText(why: string): string {
-  return `This run starts without a Lease, because ${why}. It cannot lock out runs on other computers.`;
+  return `Starting without a Lease because ${why}. Runs on other computers will not be locked out.`;
 }
 
 async function takeLease(

@@ -75,7 +75,7 @@ async function moveOnePod(
 
   // A resumed run may have had no step, and so no Lease.
   await deps.lease?.acquire(input.observation, signal);
-  request.onNote?.(`All DNS pods run on ${pod.node}. Moving one to another node …`);
+  request.onNote?.(`All DNS pods are running on ${pod.node}. Moving one to another node …`);
   const answer = await objects.evict({ namespace: before.namespace, name: pod.name, uid: pod.uid }, { signal });
   if ('why' in answer) return answer.why;
 

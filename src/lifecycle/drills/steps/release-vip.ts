@@ -34,7 +34,7 @@ export const releaseVip = defineStep<ReleaseStep>({
   deadlineMs: 10 * 60_000,
   describe: ({ node, args }) => `move the VIP ${args.address} away from ${node}`,
   judge: ({ node, args }, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done(`another control plane has ${args.address}`) : due(`${node} to give ${args.address} up`),
+    accepted > 0 ? done(`another control plane took over ${args.address}`) : due(`${node} to release ${args.address}`),
   action: {
     admit: whenRunning,
     run: onNode(async ({ args }, context, node) => {
@@ -100,7 +100,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
 
   try {
     await tryConfig(node, released);
-    report(`${owner} gives ${address} up`);
+    report(`${owner} is releasing ${address}`);
     return await awaitFailover(deps, before);
   } finally {
     await restoreConfig(deps, node, configs.active.text);
@@ -191,7 +191,7 @@ async function awaitFailover(
     if (again !== undefined && monotonic(clock) - releasedAt > RELEASE_AGAIN_MS) {
       await again();
       releasedAt = monotonic(clock);
-      report(`${owner} gives ${address} up`);
+      report(`${owner} is releasing ${address}`);
     }
 
     const askedAt = monotonic(clock);
@@ -211,7 +211,7 @@ async function awaitFailover(
   throw new IchorError('failed', `no control plane took over ${address} within ${MAX_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined
-        ? `${owner} has its config back, and is a candidate for the VIP again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
+        ? `The original config was restored on ${owner}, so the node can hold the VIP again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
         : '`kubectl logs -n kube-system -l app.kubernetes.io/name=kube-vip-ds` shows what the other control planes are doing.',
   });
 }
@@ -225,7 +225,7 @@ async function restoreConfig(
   using deadline = withDeadline(clock, RETURN_MS);
   try {
     await session.applyConfiguration({ config, mode: 'no-reboot' }, { signal: deadline.signal });
-    report(`${name} has its config back`);
+    report(`restored the original config on ${name}`);
   } catch (reason) {
     report(
       `the config of ${name} could not be restored (${messageOf(reason)}): Talos reverts it automatically within ${TRY_MS / 60_000} minutes`,

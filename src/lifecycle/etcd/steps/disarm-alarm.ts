@@ -63,7 +63,7 @@ function judge(_step: ClusterStep, observation: Observation, _before?: Observati
   if (alarms.length === 0)
     return {
       kind: 'done',
-      evidence: 'etcd has no alarm',
+      evidence: 'etcd has no alarms',
       steady: { ms: 10_000, waitingFor: 'the alarm to stay cleared', mark: '' },
     };
 

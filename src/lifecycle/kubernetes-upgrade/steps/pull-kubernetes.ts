@@ -15,8 +15,8 @@ export const pullKubernetes = defineStep<PullStep>({
   // Allows for four images, each with Talos' 20-minute pull timeout.
   deadlineMs: 90 * 60_000,
   traits: () => ({ isRoutine: true, pulls: 'kubernetes' }),
-  outcome: ({ args }) => ({ ...NO_OUTCOME, finished: `pulled the images of Kubernetes ${args.version}` }),
-  describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
+  outcome: ({ args }) => ({ ...NO_OUTCOME, finished: `pulled the Kubernetes ${args.version} images` }),
+  describe: (step) => `pull the Kubernetes ${step.args.version} images on ${step.node}`,
   // A completed call is proof enough: a pull returns only once the image is present, and is cheap to repeat.
   judge: (step, _observation, _before, accepted = 0) =>
     accepted > 0 ? done(`has ${imagesOf(step).join(', ')}`) : due(`${step.node} to pull the images`),

@@ -289,7 +289,7 @@ function outcome({ args }: ComponentStep): Outcome {
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
     does: [...subjects].map((subject) => `${verbOf(args)} ${subject}`),
     settings: settingsOf(args),
-    finished: `${parts.map((part) => part.replace('kube-', '')).join(', ')} at ${version}`,
+    finished: `${parts.map((part) => part.replace('kube-', '')).join(', ')} now at ${version}`,
     impliesRestarts: !parts.includes('kubelet'),
   };
 }

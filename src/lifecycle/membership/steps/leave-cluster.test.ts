@@ -32,7 +32,7 @@ testAdmit(removeMember, GONE, [
 ]);
 
 testJudge(deleteNode, { name: 'cp-1' }, [
-  ['there is no such Node', withApi(seen(), kubernetesNode({ name: 'cp-2' })), 'done', 'is deleted'],
+  ['there is no such Node', withApi(seen(), kubernetesNode({ name: 'cp-2' })), 'done', 'Node deleted'],
   ['it is still there', withApi(seen(), kubernetesNode()), 'pending', 'to be deleted'],
   ['the API is silent', seen(), 'pending', 'the API is silent'],
 ]);

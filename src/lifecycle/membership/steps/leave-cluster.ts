@@ -62,7 +62,7 @@ export const deleteNode = defineStep<DeleteStep>({
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return kubernetes.value.nodes.some(({ name }) => name === step.args.name)
       ? due(`the Node ${step.args.name} to be deleted`)
-      : done(`the Node ${step.args.name} is deleted`);
+      : done(`${step.args.name === step.node ? 'Node' : `Node ${step.args.name}`} deleted`);
   },
   action: { admit: whenGone, run: removeFromKubernetes },
 });

@@ -19,9 +19,9 @@ export const finishMove = defineStep<NodeStep<RecoveryArguments & { from: string
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, endsEarlierRun: true, affectsTraffic: true }),
   outcome: () => ({
-    goal: 'finish the move of NODES',
+    goal: 'finish moving NODES',
     next: 'ichor talosconfig',
-    does: ['check that etcd and Kubernetes have the new address', 'restart kube-proxy if it runs'],
+    does: ['check that etcd and Kubernetes have the new address', 'restart kube-proxy if present'],
   }),
   describe: ({ node, args }) => `finish the move of ${node} from ${args.from} to ${args.to}`,
   judge(step, observation) {

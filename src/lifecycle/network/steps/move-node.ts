@@ -239,7 +239,7 @@ export function judgeArrival({ node, facts }: NodeObservation, to: string): Judg
     );
 
   return registered.formerPlace === undefined
-    ? done(`${node} moved to ${to}`)
+    ? done(`moved to ${to}`)
     : due(`the record of the move to be removed from ${node}`);
 }
 

@@ -31,9 +31,10 @@ export const prepareMove = defineStep<PrepareStep>({
   traits: ({ args }) => ({ sends: args.places, needsBackup: args.isResumed ? undefined : 'routine' }),
   outcome: ({ args }) => ({
     goal: 'prepare NODES for another network',
-    does: ['store the new network for the next boot'],
+    does: ['stage the new network settings for the next boot'],
     settings: args.changes,
-    irreversible: 'the new network cannot be tried here, and a node that boots with it does not roll back',
+    irreversible:
+      'the new network settings cannot be tested here, and a node will not revert them once it has booted with them',
   }),
   describe: ({ node, args }) => `prepare ${node} to boot with ${args.to || 'an address from DHCP'}`,
   judge,
@@ -84,11 +85,11 @@ function judge(step: PrepareStep, observation: Observation): Judgement {
       patienceMs: TRY_MS / 2,
     };
 
-  if (!isStored(step, node)) return due(`${name} to store its new network`);
+  if (!isStored(step, node)) return due(`${name} to stage its new network settings`);
   if (args.from !== args.to && platformAddressSource(node, args.from) === 'META')
     return due(`${name} to store its new address in META`);
 
-  return done(`${name} has stored its new network for the next boot`);
+  return done(`new network settings staged for the next boot`);
 }
 
 function handoverFor({ args: { from, to } }: PrepareStep): Handover {

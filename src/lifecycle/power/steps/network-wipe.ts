@@ -2,6 +2,7 @@
  * Returns a dead node to maintenance mode unattended. The boot server serves one boot that wipes the system disk; Talos then restarts, and the
  * next network boot enters maintenance mode.
  */
+import { viaMethod } from '../../../providers/power/port.ts';
 import { releaseBoot, switchMachine } from '../switch-machine.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering } from '../../../observe/inventory/power.ts';
@@ -25,9 +26,9 @@ export const wipeByNetwork = defineStep<WipeStep>({
     repairs: true,
     affectsTraffic: false,
   }),
-  describe: ({ node, args }) => `boot ${node} from the network by ${args.by}, and wipe its system disk`,
+  describe: ({ node, args }) => `boot ${node} from the network ${viaMethod(args.by)}, and wipe its system disk`,
   outcome: ({ args }) => ({
-    does: [`power-cycle by ${args.cutBy ?? args.by}`, 'wipe from the network'],
+    does: [`power-cycle ${viaMethod(args.cutBy ?? args.by)}`, 'wipe via network boot'],
     unavailable: false,
   }),
   judge: judgeWipe,
@@ -43,7 +44,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
   const { node, args } = step;
   const seen = nodeIn(observation, node);
   if (((seen && valueOf(seen.facts.power)?.wipes) ?? 0) > args.wipes)
-    return done('the boot server has told the machine to wipe its disk');
+    return done('disk wipe requested via network boot');
   if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen !== undefined && isAnswering(seen))
     return failed(
@@ -66,7 +67,7 @@ export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'h
   outcome: () => ({ does: ['boot into maintenance mode'] }),
   judge(step, observation, _, accepted = 0) {
     const seen = nodeIn(observation, step.node);
-    if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance mode at ${seen.reached.address}`);
+    if (seen?.reached.kind === 'maintenance') return done(`reachable in maintenance mode at ${seen.reached.address}`);
     // The machine may skip maintenance mode: if the node is armed, the boot server gives it its config without asking.
     if (seen?.reached.kind === 'secure') return done('answers with a config');
     return accepted === 0 ? due(`${step.node} to wipe its disk`) : pendingTalosAnswer(step, seen);

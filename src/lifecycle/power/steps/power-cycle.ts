@@ -2,7 +2,7 @@
  * Restarts a machine through its firmware, optionally from a chosen boot source, and waits for Talos to answer from a new boot. A running node
  * is asked for a power cycle, because Talos' default kexec bypasses boot overrides.
  */
-import type { BootSource } from '../../../providers/power/port.ts';
+import { viaMethod, type BootSource } from '../../../providers/power/port.ts';
 import { changeNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
@@ -34,11 +34,11 @@ export const powerCycleStep = defineStep<CycleStep>({
   deadlineMs: POWER_DEADLINE_MS,
   traits: powerCutTraits,
   describe: ({ node, args }) =>
-    `${args.from === undefined ? `power-cycle ${node}` : `boot ${node} from ${args.from}`} by ${args.by}`,
+    `${args.from === undefined ? `power-cycle ${node}` : `boot ${node} from ${args.from}`} ${viaMethod(args.by)}`,
   outcome: (step) => {
     const { from, by, isOff } = step.args;
     const work = from === undefined ? (isOff ? 'power on' : 'power-cycle') : `boot once from ${from}`;
-    return { does: [...(powerCutTraits(step).drains === true ? ['drain'] : []), `${work} by ${by}`] };
+    return { does: [...(powerCutTraits(step).drains === true ? ['drain'] : []), `${work} ${viaMethod(by)}`] };
   },
   judge: judgeCycle,
   action: {

@@ -1,5 +1,5 @@
 /** Cuts a machine's power, or presses its power button. On a running node, this counts as a disruption. */
-import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
+import { METHOD_TITLES, powerStateOf, viaMethod } from '../../../providers/power/port.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { askPerson, switchMachine } from '../switch-machine.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
@@ -42,11 +42,11 @@ export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean
   deadlineMs: 45 * 60_000,
   traits: (step) => ({ ...powerCutTraits(step), outage: 'stop' }),
   describe: ({ node, args }) =>
-    `${args.isSoft ? `press the power button of ${node}` : `cut the power of ${node}`} by ${args.by}`,
+    `${args.isSoft ? `press the power button of ${node}` : `cut power to ${node}`} ${viaMethod(args.by)}`,
   outcome: (step) => ({
     does: [
       ...(powerCutTraits(step).drains === true ? ['drain'] : []),
-      `${step.args.isSoft ? 'shut down' : 'cut the power'} by ${step.args.by}`,
+      `${step.args.isSoft ? 'shut down' : 'cut power'} ${viaMethod(step.args.by)}`,
     ],
     unavailable: step.args.was === 'secure' && { what: 'the node', when: 'until it is powered on' },
   }),
@@ -74,7 +74,7 @@ function judgeOff(
   if (wrong !== undefined) return miswiredFailure(step.node, wrong.message, accepted);
 
   const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
-  if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
+  if (state === 'off') return done(`powered off (confirmed by ${METHOD_TITLES[by]})`);
   if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${step.node} to be powered off`);
 
   const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);

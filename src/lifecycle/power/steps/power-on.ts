@@ -1,6 +1,6 @@
 /** Powers a machine on. It is done when a device reports that, or else when Talos answers. */
 import { shellWord } from '../../../base/shell-word.ts';
-import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
+import { METHOD_TITLES, powerStateOf, viaMethod } from '../../../providers/power/port.ts';
 import { askPerson, switchMachine } from '../switch-machine.ts';
 import { nodeIn, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering, powerMethodReports } from '../../../observe/inventory/power.ts';
@@ -25,8 +25,8 @@ export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
   readsKubernetes: true,
   deadlineMs: POWER_DEADLINE_MS,
   traits: () => ({ helpsLeaseHolder: true }),
-  describe: ({ node, args }) => `power ${node} on by ${args.by}`,
-  outcome: ({ args }) => ({ does: [`power on by ${args.by}`] }),
+  describe: ({ node, args }) => `power ${node} on ${viaMethod(args.by)}`,
+  outcome: ({ args }) => ({ does: [`power on ${viaMethod(args.by)}`] }),
   judge: judgeOn,
   action: {
     // Allow time for a power meter, which reports the machine's power draw with a delay.
@@ -43,7 +43,7 @@ function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: O
   if (seen !== undefined && isAnswering(seen)) return done('Talos answers');
 
   const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
-  if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
+  if (state === 'on') return done(`powered on (confirmed by ${METHOD_TITLES[by]})`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
 
   // Retry while the machine is still off, up to six calls, which gives each power method two attempts.

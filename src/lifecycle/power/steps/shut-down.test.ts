@@ -24,7 +24,7 @@ function awaySince(...phases: readonly Pick<AwayPhase, 'isUp'>[]): Observation {
 }
 
 testJudge(shutDown, {}, [
-  ['no sign of it', awaySince({ isUp: true }, { isUp: false }), 'done', 'no longer answers', { before }],
+  ['no sign of it', awaySince({ isUp: true }, { isUp: false }), 'done', 'no longer responding', { before }],
   ['its API is closed', awaySince({ isUp: true }), 'pending', 'its system is still up', { before }],
   ['it stops its pods', seen(secure('cp-1', stage('shutting down'))), 'pending', 'to stop its pods', { before }],
   ['it could not be asked', awaySince({ isUp: false }), 'pending', 'to answer'],

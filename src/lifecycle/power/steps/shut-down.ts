@@ -75,5 +75,5 @@ export function judgeSilence(step: NodeStep, observation: Observation, before?: 
   const last = node.reached.away?.at(-1);
   return last === undefined || last.isUp
     ? pending(`${step.node} to power off (its API is closed, and its system is still up)`)
-    : done('powered off (it no longer answers)');
+    : done('powered off (no longer responding)');
 }

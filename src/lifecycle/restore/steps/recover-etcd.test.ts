@@ -29,7 +29,7 @@ testJudge(recoverEtcd, ARGS, [
 testAdmit(recoverEtcd, ARGS, [
   ['no control plane has etcd', seen(EMPTY, secure('cp-2', NO_ETCD)), 'go'],
   ['the other one still has data', seen(EMPTY, secure('cp-2', SILENT_ETCD)), 'etcd on cp-2 to answer'],
-  ['the other one is away', seen(EMPTY, away('cp-2')), 'no etcd exists on cp-2'],
+  ['the other one is away', seen(EMPTY, away('cp-2')), 'no etcd data on cp-2'],
 
   ['its etcd failed after that', seen(secure('cp-1', RUNNING, ETCD_FAILED), secure('cp-2', NO_ETCD)), 'go'],
 ]);

@@ -31,7 +31,7 @@ export const emptyEtcd = defineStep<NodeStep>({
   judge({ node }, observation) {
     const seen = nodeIn(observation, node);
     const etcd = seen?.reached.kind === 'secure' ? valueOf(seen.facts.etcd) : undefined;
-    if (etcd?.kind === 'none') return done(`${node} has no etcd data`);
+    if (etcd?.kind === 'none') return done('no etcd data remains');
     return (etcd?.kind === 'member' ? due : pending)(`etcd on ${node} to leave`);
   },
   action: {

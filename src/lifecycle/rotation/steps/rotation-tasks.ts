@@ -12,7 +12,7 @@ import { NO_OUTCOME } from '../../core/step/outcome.ts';
 
 export const storeSecrets = defineTask({
   kind: 'store-secrets',
-  does: 'store the new secrets in the bundle, beside the old ones',
+  does: 'store the new secrets in the bundle alongside the old ones',
   evidence: 'the bundle has the new secrets',
   outcome: { does: [], before: 'the new secrets are stored in the bundle' },
   run: (secrets, context) => rotationOf(context).store(secrets),
@@ -35,8 +35,8 @@ export const awaitControlPlanes = defineTask({
 
 export const tryOldSecrets = defineTask({
   kind: 'try-old-secrets',
-  does: 'check that the old credentials are refused',
-  evidence: 'the old credentials were tried',
+  does: 'check that the old credentials are rejected',
+  evidence: 'finished testing the old credentials',
   outcome: NO_OUTCOME,
   hint: 'The old and the new secret both stay in the bundle. A CA that the file accepts through a patch stays valid: look for `acceptedCAs`.',
   async run(secrets, context) {
@@ -70,7 +70,7 @@ async function tryEverywhere(
 
     const control = await trials.run(reached.address, change.next, context, change);
     if (control.kind !== 'accepted') {
-      const why = control.kind === 'unknown' ? control.why : 'it is refused';
+      const why = control.kind === 'unknown' ? control.why : 'it is rejected';
       if (trials.mayBeImpossible)
         return {
           seen: `the old ${title} could not be tested on ${node}: the request fails with the new one too (${why})`,
@@ -80,12 +80,12 @@ async function tryEverywhere(
 
     const old = await trials.run(reached.address, change.old, context, change);
     if (old.kind !== 'refused' || (await trials.run(reached.address, change.next, context, change)).kind !== 'accepted')
-      return { waitingFor: `${node} to refuse the old ${title}${old.kind === 'unknown' ? ` (${old.why})` : ''}` };
+      return { waitingFor: `${node} to reject the old ${title}${old.kind === 'unknown' ? ` (${old.why})` : ''}` };
 
     tried.push(node);
   }
 
-  return { seen: `the old ${title} is refused by ${tried.join(', ')}` };
+  return { seen: `the old ${title} is rejected by ${tried.join(', ')}` };
 }
 
 export const finishSecrets = defineTask({

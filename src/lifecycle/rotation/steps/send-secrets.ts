@@ -67,14 +67,14 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   });
   if (!hasSecrets) return due(`${name} to apply its new config`);
   if (args.restarts.length === 0)
-    return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
+    return done(args.isStaged ? 'the new config is staged for the next boot' : 'the new config is active');
 
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
   if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to apply its new config`);
 
-  return judgeRestarts(node, { components: args.restarts, before, evidence: 'it runs the new config' });
+  return judgeRestarts(node, { components: args.restarts, before, evidence: 'the new config is active' });
 }
 
 export function kubeletStart(node: NodeObservation | undefined): number | undefined {

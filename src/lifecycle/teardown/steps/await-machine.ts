@@ -71,7 +71,7 @@ export const buildAnew = defineStep<BuildStep>({
     charts: step.args.charts?.map((title, index) => ({ title, origin: step.args.origins?.[index] ?? '' })),
     change: 'add',
   }),
-  judge: () => ({ kind: 'replan', why: 'the machines are empty' }),
+  judge: () => ({ kind: 'replan', why: 'the wipe is complete' }),
 });
 
 function buildText({ node, args }: Step<{ talos: string; kubernetes: string }>): string {

@@ -47,8 +47,8 @@ testJudge(resetNode, { ...ASKED, systemDisk: true }, [
 ]);
 
 testJudge(resetNode, { ...ASKED, end: 'off' }, [
-  ['off', goneFor(360_000), 'done', 'no longer answers', { before, accepted: 1 }],
-  ['it may be rebooting', goneFor(1_000), 'pending', 'to stay off', { before, accepted: 1 }],
+  ['off', goneFor(360_000), 'done', 'no longer responding', { before, accepted: 1 }],
+  ['it may be rebooting', goneFor(1_000), 'pending', 'to stay powered off', { before, accepted: 1 }],
   ['silent, and no answer to the call', goneFor(360_000), 'failed', 'cannot tell whether', { before }],
   ['it is back with its config', seen(secure('cp-1', RUNNING, boot('2'))), 'failed', 'instead of switching off'],
   ['it is back without its config', seen(maintenance('cp-1')), 'failed', 'instead of switching off'],

@@ -221,7 +221,7 @@ function judgeOff(step: ResetStep, observation: Observation, before?: Observatio
   if (judgement.kind !== 'done' || (node !== undefined && isOff(node)) || staysSilent(step, observation))
     return judgement;
 
-  return pending(`${step.node} to stay off: if its wipe has failed, it is rebooting now`);
+  return pending(`${step.node} to stay powered off (it would reboot if the wipe had failed)`);
 }
 
 function staysSilent(step: ResetStep, observation: Observation): boolean {

@@ -134,7 +134,7 @@ function dueOnce({ node, args }: ChangeStep, accepted: number): Judgement {
 }
 
 function inEffect({ args }: ChangeStep): Judgement {
-  return done(`${args.growths === undefined ? 'in effect' : 'set in Proxmox'}: ${args.changes.join(', ')}`);
+  return done(`${args.growths === undefined ? 'applied' : 'set in Proxmox:'} ${args.changes.join(', ')}`);
 }
 
 function judgeNodeRecovered(step: DisruptiveStep, observation: Observation): Judgement {

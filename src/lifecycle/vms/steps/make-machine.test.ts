@@ -13,7 +13,7 @@ const ABSENT: Facts = { virtualMachine: read({ kind: 'absent', host: 'pve', vmid
 // Before a new VM is started, someone may have deleted it or given its id to another VM.
 for (const kind of [createVm, startVm]) {
   testJudge(kind, { vmid: 101, host: 'pve' }, [
-    ['it runs', seen(secure('cp-1', machine({ isRunning: true }))), 'done', 'runs on pve'],
+    ['it runs', seen(secure('cp-1', machine({ isRunning: true }))), 'done', 'running on pve'],
     ['it is off', seen(secure('cp-1', machine({}))), 'pending', 'to start'],
     ['it is locked', seen(secure('cp-1', machine({ lock: 'clone' }))), 'pending', 'to be unlocked (clone)'],
     ['it is not there', seen(secure('cp-1', ABSENT)), 'pending', 'to be created'],

@@ -62,7 +62,7 @@ function judge(step: MachineStep, observation: Observation): Judgement {
       hint: 'The VM was not changed. Choose another `proxmox.vmid`.',
     };
 
-  if (machine.isRunning) return done(`runs on ${where}`);
+  if (machine.isRunning) return done(`running on ${where}`);
   if (machine.lock !== undefined)
     return pending(
       `the virtual machine ${vmid} on ${where} to be unlocked (${machine.lock})`,

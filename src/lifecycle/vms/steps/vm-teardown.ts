@@ -103,12 +103,7 @@ export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
   describe: ({ node, args }) => `delete VM ${args.vmid} of ${node} on ${args.host}`,
   outcome: ({ args }) => ({ does: ['delete VM'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>
-    judgeVm(
-      step,
-      observation,
-      () => due(`VM ${step.args.vmid} to be deleted`),
-      done(`VM ${step.args.vmid} is deleted`),
-    ),
+    judgeVm(step, observation, () => due(`VM ${step.args.vmid} to be deleted`), done(`VM ${step.args.vmid} deleted`)),
   action: { run: ({ node, args }, context) => machinesOf(context).delete(specOf(context, node), args, context) },
 });
 

@@ -124,7 +124,9 @@ test('only the plan that creates the directory says that it lies on EPHEMERAL, o
   dead.simulation.fault('cp-1', { kind: 'dead' });
 
   expect(await noticesOf(fresh)).toEqual([expect.stringContaining('cp-1 cp-2 cp-3')]);
-  expect(await noticesOf(await edited(FEATURE, plain))).toEqual([expect.stringMatching(/EPHEMERAL, which a restore/)]);
+  expect(await noticesOf(await edited(FEATURE, plain))).toEqual([
+    expect.stringMatching(/EPHEMERAL partition, which is erased by a restore/),
+  ]);
   for (const later of [await edited(FEATURE), await edited(FEATURE + onSecondDisk('media')), dead])
     expect(await noticesOf(later)).toEqual([]);
 });

@@ -77,7 +77,7 @@ test('own addresses, Cilium, a second disk and a closed NTS port take thirteen q
 });
 
 test.each([
-  ['', 'Name of the cluster', 'My Lab', 'Use lower-case'],
+  ['', 'Cluster name', 'My Lab', 'Use lower-case'],
   ['its name', 'Name', 'cp-1', 'Another node has this name'],
   ['its address', 'Static address', '10.0.4.53', 'is already in use'],
   ['its hardware', 'intel: Intel processor', 'intel, amd-gpo', 'Did you mean amd-gpu?'],
@@ -185,7 +185,7 @@ test.for<[string, readonly number[], string, readonly Turn[], readonly string[]]
   ['Enter', [256, 119], '', [], ['100GiB', '48GiB']],
   ['Enter, with a small disk', [256, 64], '', [], ['100GiB']],
   ['Enter, with a control plane without workloads', [119, 256, 256], ' --control-planes 1', [], ['100GiB']],
-  ['No', [256], '', [['Data volume', 'No:']], []],
+  ['No', [256], '', [['Create a data volume', 'No:']], []],
   ['--yes', [256], ' --yes --machines 1', [], []],
 ])('%s decides which install disks get a data volume', async ([, sizes, flags, turns, limits]) => {
   const { ichor } = await site(...sizes.map((gib, index) => machine(51 + index, { disks: [disk('sda', gib)] })));
@@ -221,7 +221,7 @@ test('a second disk is offered by model and size, and gets the data volume', asy
   const { ichor } = await site(machine(51, { disks: [disk('sda', 119), SPARE], media }), machine(52, { media }));
   const offer = 'will be overwritten: Red SN700 (1001 GB) of cp-1; other nodes use their install disk';
 
-  const said = await ichor(INIT, 0, person(['Data volume', offer]));
+  const said = await ichor(INIT, 0, person(['Create a data volume', offer]));
 
   expect(said).toContain('The data volume overwrites /dev/nvme0n1 of cp-1.');
   await ichor('check --live --strict');
@@ -234,7 +234,7 @@ test.for<[string, number, string, readonly Turn[], string | undefined]>([
   ['Enter', 119, '', [], 'system'],
   ['Enter, with a small install disk', 64, '', [], undefined],
   ['--yes', 119, ' --yes --machines 1', [], undefined],
-  ['the choice, with a small install disk', 64, '', [['Data volume', 'second disk']], '{ serial: S-nvme0n1 }'],
+  ['the choice, with a small install disk', 64, '', [['Create a data volume', 'second disk']], '{ serial: S-nvme0n1 }'],
 ])('only a choice takes the second disk: %s', async ([, gib, flags, turns, place]) => {
   const { ichor } = await site(machine(51, { disks: [disk('sda', gib), SPARE] }));
 
@@ -253,7 +253,7 @@ test.for([
 
   await ichor(`${INIT} --print`, 0, user);
 
-  expect(user.asked.at(-2)).toContain('Data volume on the install disk of cp-1');
+  expect(user.asked.at(-2)).toContain('Create a data volume on the install disk of cp-1');
 });
 
 test('a bucket gets both kinds of backup, and its keys are stored encrypted', async () => {

@@ -29,7 +29,7 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(said).toMatch(
     /10.0.4.51 +Virtual CPU, 4 cores, 64 GiB.*\n +link +enp1s0.*\n +disk +.dev.sda.*no known content/,
   );
-  expect(said).toMatch(/\/dev\/sda of cp-1(, \S+)* has no recognised data\. `ichor apply` will overwrite it/);
+  expect(said).toMatch(/\/dev\/sda on cp-1(, \S+)* has no recognised data\. `ichor apply` will overwrite it/);
   expect(said).toContain('Back it up');
   expect(file()).toMatchObject({
     endpoint: 'https://10.0.4.10:6443',

@@ -179,16 +179,14 @@ test.each([
 
 test('without a network it says how old its knowledge is', async () => {
   const { run, state } = project(variedFile());
-  expect((await run('--offline')).stdout).toContain(
-    `Ichor's built-in list of ${RELEASES_READ_ON}, which is 10 days old`,
-  );
+  expect((await run('--offline')).stdout).toContain(`Ichor's built-in list (${RELEASES_READ_ON}, 10 days old)`);
   expect(state.requests).toBe(0);
   expect((await run()).stdout).not.toContain(' old');
 
   Object.assign(state, { isOnline: false, day: 13 });
   const { stdout } = await run();
 
-  expect(stdout).toMatch(/v1\.36\.5.*no route.*the last lookup of .*, which is 3 days old/s);
+  expect(stdout).toMatch(/v1\.36\.5.*no route.*the last lookup \(.*, 3 days old\)/s);
 });
 
 test.each([

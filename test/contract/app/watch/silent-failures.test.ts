@@ -71,7 +71,7 @@ test.each(SILENT_FAULTS)('$alert says that $name', async ({ alert, says, change,
 test('the doctor says that SMART was not checked on a node without DiskSMARTConfig', async () => {
   const fleet = await oneNode();
 
-  expect((await run(fleet, 'doctor')).text).toMatch(/Not examined:.*SMART status on node-0/);
+  expect((await run(fleet, 'doctor')).text).toMatch(/Not examined:.*SMART disk status on node-0/);
 });
 
 test('an update, a scale to zero and a reboot that takes four minutes raise no alert', async () => {

@@ -37,7 +37,7 @@ describe('bring-up of simulated machines', () => {
 
     const { observation } = await simulated.status();
     expect(result.exit, result.message).toBe(0);
-    expect(result.message).toMatch(/^nothing is left to do on w-1, but the cluster as a whole is not healthy: .*w-2/);
+    expect(result.message).toMatch(/^no changes are pending on w-1, but the cluster as a whole is not healthy: .*w-2/);
     expect(observation.nodes.map(({ node, reached }) => [node, reached.kind])).toEqual([
       ['cp-1', 'secure'],
       ['w-1', 'secure'],

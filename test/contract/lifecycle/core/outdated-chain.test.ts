@@ -57,7 +57,7 @@ test('the plan of a bring-up shows each version and its origin', async () => {
 
   expect(shownCharts(world, await world.plan())).toEqual([
     expect.stringMatching(
-      `^from commit ${shortCommit(FIRST)} in ./: the CRD set of prometheus 1.20.5, .*, cilium 1.20.5, `,
+      `^from commit ${shortCommit(FIRST)} in ./: the CRD bundle from prometheus 1.20.5, .*, cilium 1.20.5, `,
     ),
     'from the cluster file: cache 2.0.1',
   ]);

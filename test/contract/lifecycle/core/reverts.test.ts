@@ -380,5 +380,5 @@ test('with eightfold latencies, sound changes of every component stay, and a slo
 
   expect(exit, message).toBe(0);
   expect(revertedNodes(world)).toEqual([]);
-  expect(JSON.stringify(world.events)).toMatch(/still waiting for [^"]+\. The step gives up in \d+ minutes/);
+  expect(JSON.stringify(world.events)).toMatch(/still waiting for [^"]+\. This step will time out in \d+ minutes/);
 });

@@ -125,7 +125,7 @@ test('a node that is yet to join does not hold up the removal of the one whose a
     three,
   );
 
-  expect(await run.work(remove('w-1'))).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
+  expect(await run.work(remove('w-1'))).toMatchObject({ exit: 0, message: 'w-1 was removed from the cluster' });
 });
 
 test('data that a reset of STATE has left is neither called wiped nor missing', async () => {

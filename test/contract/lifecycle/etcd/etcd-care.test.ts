@@ -26,7 +26,7 @@ test('etcd status suggests a defragmentation, which takes the leader last, and -
   simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 2.25 * GIB, usedBytes: 110e6 });
   expect((await lab.ichor('etcd alarms --clear --yes')).text).toContain('etcd accepted a test write');
   await write();
-  expect((await lab.ichor('etcd alarms')).text).toContain('etcd has no alarm.');
+  expect((await lab.ichor('etcd alarms')).text).toContain('etcd has no alarms.');
 
   await lab.machines.stop('cp-3');
   expect((await lab.ichor('etcd status', 3)).text).toContain('cp-3 does not answer');

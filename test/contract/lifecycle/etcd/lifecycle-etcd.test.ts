@@ -53,8 +53,8 @@ test('while one control plane joins as a learner, the next says for whom it wait
   await simulated.apply();
 
   const waits = [...waitsOf(simulated, 'join-etcd/cp-2'), ...waitsOf(simulated, 'join-etcd/cp-3')];
-  expect(waits).toContainEqual(expect.stringMatching(/to join, after cp-[23]: etcd accepts one new member at a time/));
-  expect(waits).toContainEqual(expect.stringMatching(/is new and still a learner/));
+  expect(waits).toContainEqual(expect.stringMatching(/to join after cp-[23] \(etcd accepts one new member at a time/));
+  expect(waits).toContainEqual(expect.stringMatching(/voting member \(\w+ is still a learner/));
 });
 
 function waitsOf(simulated: OperatorWorld, step: string): readonly string[] {

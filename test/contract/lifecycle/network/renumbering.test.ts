@@ -58,9 +58,9 @@ describe('a renumbered file', () => {
     const outside = plan.findings.filter(({ rule }) => rule === 'move-outside').map(({ message }) => message);
     for (const part of [
       'the old network and 10.0.5.0/24 must be routed to each other',
-      'no DHCP server may hand out 10.0.5.101, 10.0.5.102, 10.0.5.103, 10.0.5.104',
-      'the VIP 10.0.4.100 disappears once the last control plane drops it, and 10.0.5.100 takes its place',
-      '`ichor talosconfig` writes the new ones',
+      'make sure that no DHCP server hands out 10.0.5.101, 10.0.5.102, 10.0.5.103, 10.0.5.104',
+      'the VIP 10.0.4.100 will be replaced by 10.0.5.100 once the last control plane releases it',
+      'Run `ichor talosconfig` to update them',
     ])
       expect(outside.join('\n')).toContain(part);
 

@@ -39,7 +39,7 @@ describe('a cluster of three control planes and a worker', () => {
 
     const result = await ask(home, { verb: 'reboot', node: 'cp-2' });
 
-    expect(result).toMatchObject({ exit: 0, message: 'cp-2 has rebooted and is back' });
+    expect(result).toMatchObject({ exit: 0, message: 'cp-2 has rebooted and is back up' });
     expect(bootsOf(home)).toEqual(before.map((boots, index) => (index === 1 ? boots + 1 : boots)));
     expect(home.simulation.inspect()[1]).toMatchObject({ isVoter: true, nodeReady: true });
     expect(home.simulation.faults.calls.get('cp-2 Reboot')).toBe(1);
@@ -172,7 +172,7 @@ describe('a node is removed', () => {
     const result = await remove('cp-3');
     const again = await remove('cp-3');
 
-    expect(result).toMatchObject({ exit: 0, message: 'cp-3 is out of the cluster' });
+    expect(result).toMatchObject({ exit: 0, message: 'cp-3 was removed from the cluster' });
     expect(known()).toEqual([
       ['cp-1', 'cp-2'],
       ['cp-1', 'cp-2', 'w-1'],

@@ -175,7 +175,7 @@ describe('ichor rebuild', () => {
 
     const { text } = await ichor('rebuild --node w-1 --dry-run --confirm forget:w-1');
 
-    expect(text).toContain('power-cycle by Shelly');
+    expect(text).toContain('power-cycle via the Shelly plug');
   });
 
   it('powers a node on to look at it, and offers the wipe from the network only for one that is given up', async () => {
@@ -431,7 +431,7 @@ describe('a command line on a running cluster', () => {
     const last = lines.findLast((line) => line !== '') ?? '';
 
     expect(
-      ['(EPHEMERAL)', 'All etcd data is lost', 'an etcd backup', 'would be refused'].map(
+      ['(EPHEMERAL)', 'All etcd data will be lost', 'an etcd backup', 'would be refused'].map(
         (part) => text.split(part).length - 1,
       ),
     ).toEqual([1, 1, 1, 0]);
@@ -454,7 +454,7 @@ describe('ichor rehearse', () => {
     const { code, stdout, stderr } = await folder.run(['rehearse', '--output', 'json']);
 
     expect(code, stderr).toBe(0);
-    expect(stdout).toContain('Redfish reports it on');
+    expect(stdout).toContain('powered on (confirmed by Redfish)');
     expect(stderr).toContain('your BMCs, plugs and power commands');
   });
 });

@@ -120,7 +120,7 @@ test.each([
       'service account key',
       'Kubernetes CA',
     ])
-      expect(said).toContain(`the old ${title} is refused by ${lab.controlPlanes.join(', ')}`);
+      expect(said).toContain(`the old ${title} is rejected by ${lab.controlPlanes.join(', ')}`);
 
     expect(said.includes('the Secrets key is not rotated: the run that began')).toBe(talos === '1.13.9');
     await lab.renewCredentials();
@@ -182,7 +182,7 @@ test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays 
     'w-2 would get secrets that the other nodes are replacing',
   );
 
-  expect((await lab.ichor(rotate('talos-ca'))).text).toContain('the old Talos CA is refused by cp-1, w-1');
+  expect((await lab.ichor(rotate('talos-ca'))).text).toContain('the old Talos CA is rejected by cp-1, w-1');
 
   const { certs, ...rest } = await decrypted();
   expect(certs.os.crt).not.toBe(before.certs.os.crt);
@@ -226,7 +226,7 @@ test('two control planes that cannot reboot in turn keep the trustd token, and t
   const { text } = await lab.ichor(rotate('all'));
 
   expect(text).toContain('the trustd token is not rotated');
-  expect(text).toContain('the old etcd CA is refused by cp-1, cp-2');
+  expect(text).toContain('the old etcd CA is rejected by cp-1, cp-2');
   expect(parseBundle(lab.readFile('secrets.yaml')).trustdinfo).toEqual(before.trustdinfo);
 });
 

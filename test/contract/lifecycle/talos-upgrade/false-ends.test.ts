@@ -168,7 +168,7 @@ test('`remove` does not tell to wipe a machine that is another node by now', asy
 
   const result = await run.work({ verb: 'remove', node: 'w-1', keepsDisk: false });
 
-  expect(result).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
+  expect(result).toMatchObject({ exit: 0, message: 'w-1 was removed from the cluster' });
   expect(result.hint).toBeUndefined();
 });
 

@@ -15,10 +15,10 @@ const running = once(() => broughtUp(file('v1.12.1', 'v1.34.1')));
 
 test.each([
   ['v1.12.1', 'v1.34.1', []],
-  ['v1.12.11', 'v1.34.1', [/^Talos 1\.12 gets no more/]],
-  ['v1.13.1', 'v1.34.1', [/withdrew/, /^Talos v1\.13\.1 has a later patch release/, /^Talos 1\.13 gets no more/]],
+  ['v1.12.11', 'v1.34.1', [/^Talos 1\.12 no longer receives/]],
+  ['v1.13.1', 'v1.34.1', [/withdrew/, /^Talos v1\.13\.1 has a later patch release/, /^Talos 1\.13 no longer receives/]],
   ['v1.14.9', 'v1.34.1', []],
-  ['v1.12.1', 'v1.34.3', [/^Kubernetes v1\.34\.3 has a later/, /^Kubernetes 1\.34 gets no more/]],
+  ['v1.12.1', 'v1.34.3', [/^Kubernetes v1\.34\.3 has a later/, /^Kubernetes 1\.34 no longer receives/]],
   ['v1.14.9', 'v1.36.8', []],
 ])('the plan for Talos %s and Kubernetes %s has the findings %s', async (talos, kubernetes, messages) => {
   const world = await edited(file(talos, kubernetes), {}, running);

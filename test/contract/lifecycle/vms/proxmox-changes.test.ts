@@ -363,7 +363,7 @@ test('`remove` deletes a VM only with a consent for each data disk, and a run th
   expect(await (await edited({}, confirmed, { onEvent })).work(work, stop.signal)).toMatchObject({ exit: 130 });
   expect(await (await edited({}, confirmed)).work(work)).toMatchObject({
     exit: 0,
-    message: expect.stringContaining('its VM is deleted'),
+    message: expect.stringContaining('its VM was deleted'),
   });
 
   expect([await admin.config(311), (await world.kubernetesNodes()).length]).toEqual([null, 1]);

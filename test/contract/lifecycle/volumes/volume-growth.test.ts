@@ -157,5 +157,5 @@ test('a larger maxSize without grow gets a notice, and a larger minSize says wha
   expect(await ichor('plan', 2)).toMatch(/u-data keeps its 20.0 GB.*Add `grow: true`/s);
 
   declare({ data: { minSize: '30GB', maxSize: '40GB' } });
-  expect(await ichor('plan', 2)).toMatch(/u-data cannot grow .*write `size` in place of the limits/s);
+  expect(await ichor('plan', 2)).toMatch(/u-data cannot grow .*set `size` instead of the limits/s);
 });
