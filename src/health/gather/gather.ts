@@ -182,7 +182,7 @@ async function gatherProbe({ probe, basics, sessions, clock, signal, log }: Gath
     // Check the kubelet too, since a Node stays Ready for a while after its kubelet stops.
     const hasKubelet = serviceOf(node, 'kubelet')?.health === 'healthy';
     if (hasKubelet && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
-    log.notesFor(node.name)('probe', 'the node is not ready');
+    log.notesFor(node.name)('pod test', 'the node is not ready');
     return [];
   });
 

@@ -8,6 +8,8 @@ export interface VolumeUsage {
   readonly node: string;
   /** A PVC as `NAMESPACE/NAME`, or the path of one of the node's own volumes. */
   readonly volume: string;
+  /** The NFS, SMB or CephFS server that holds it. */
+  readonly server?: string;
   readonly sizeBytes: number;
   readonly availableBytes: number;
 }
@@ -30,7 +32,7 @@ export function volumeUsageOf(
         const server = serverOf(source);
         const key = server === undefined ? `${node} ${source}` : `${server} ${sizeBytes}`;
 
-        return { key, source, usage: { node, volume: nameOf(mount), sizeBytes, availableBytes } };
+        return { key, source, usage: { node, volume: nameOf(mount), server, sizeBytes, availableBytes } };
       }),
     )
     // A path sorts before a PVC, so a local volume counts as the node's file system that holds it.

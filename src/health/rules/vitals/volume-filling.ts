@@ -18,7 +18,7 @@ export const volumeFilling = defineRule({
   remedy: claimRemedy('NAMESPACE/NAME'),
   find: ({ nodes, claimedVolumes, volumeForecasts = {}, at }) =>
     volumeUsageOf(nodes, claimedVolumes).flatMap((usage): readonly Detection[] => {
-      const { node, volume, sizeBytes, availableBytes } = usage;
+      const { node, volume, server, sizeBytes, availableBytes } = usage;
       const isFull = percentUsed(usage) >= Number(EVICTION_THRESHOLD_PERCENT);
       const fullAt = volumeForecasts[usageKey(usage)];
       const isOfDiskFull = nodes.some(
@@ -36,14 +36,27 @@ export const volumeFilling = defineRule({
           node,
           subject: volume,
           message: `The ${isClaim ? 'PVC' : 'volume'} ${volume} ${state}`,
-          evidence: [`${binarySize(availableBytes)} of ${binarySize(sizeBytes)} are free`],
-          remedy: isClaim ? claimRemedy(volume) : nodeRemedy(usage),
+          evidence: [
+            `${binarySize(availableBytes)} of ${binarySize(sizeBytes)} are free${server ? ` on ${server}` : ''}`,
+          ],
+          remedy: remedyFor(usage),
           // A forecast rests on minutes of growth already.
           since: fullAt === undefined ? undefined : at - 3 * 60_000,
         },
       ];
     }),
 });
+
+function remedyFor(usage: VolumeUsage): Remedy {
+  const { volume, server } = usage;
+  if (volume.startsWith('/')) return nodeRemedy(usage);
+  if (server === undefined) return claimRemedy(volume);
+
+  // Without a quota, the PVC shows the server's whole file system, and a larger request changes nothing.
+  return [
+    `Other data on the server ${server} may share this space. Free some there, or enlarge the export. If the PVC has a quota, raise it.`,
+  ];
+}
 
 function claimRemedy(claim: string): Remedy {
   const [namespace = '', name = namespace] = claim.split('/');

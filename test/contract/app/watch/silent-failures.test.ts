@@ -127,6 +127,17 @@ test.each(['/var', '/var/mnt/data'])('%s raises one alert when it is nearly full
   expect(watch.firing()).toMatchObject([{ alert: 'VolumeFilling', subject: path }]);
 });
 
+test.each([
+  ['/dev/sdc', /edit pvc/],
+  ['nas:/data', /Other data on the server nas/],
+])('the advice for a full PVC on %s fits its kind of storage', async (source, advice) => {
+  const fleet = await oneNode();
+  const path = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi/full';
+  inject(fleet, { kind: 'mount', source, path, sizeBytes: 1e9, usedBytes: 1e9 });
+
+  expect((await run(fleet, 'doctor')).text).toMatch(advice);
+});
+
 test('a mount that hangs does not resolve the alert of a full volume, which cannot be measured meanwhile', async () => {
   const fleet = await oneNode();
   const volumes = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~csi';
