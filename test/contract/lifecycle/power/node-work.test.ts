@@ -218,7 +218,7 @@ test('a control plane that is gone for good is taken off the lists of the others
   expect(preview.findings.at(-1)?.message).toMatch(/^this would be refused: etcd needs 2 of its 3 members/);
   expect(result).toMatchObject({
     exit: 0,
-    message: expect.stringContaining('was not wiped'),
+    message: expect.stringContaining('did not wipe it'),
     hint: expect.stringMatching(/wipe its disk.*ichor talosconfig/),
   });
   expect(Object.values(home.simulation.world().clusters)[0]?.etcd.members).toHaveLength(2);
