@@ -117,7 +117,7 @@ describe('volumes of one node, one after another', () => {
 
     expect([refused.code, refused.stderr]).toEqual([
       4,
-      expect.stringContaining('u-data on /dev/nvme1n1 with 40.0 GB (37.3 GiB)'),
+      expect.stringContaining('u-data on /dev/nvme1n1 with 40.0 GB'),
     ]);
     expect(done.code, done.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-data ready 20.0 GB (18.6 GiB) /dev/nvme1n1p1');
@@ -140,14 +140,14 @@ describe('volumes of one node, one after another', () => {
       expect([code, stderr]).toEqual([
         4,
         expect.stringMatching(
-          /u-data on cp-1 is not recreated: it needs at least 42\.0 GB .* of contiguous free space without/,
+          /u-data on cp-1 is not recreated: it needs at least 42\.0 GB.* of contiguous free space without/,
         ),
       ]);
 
     expect([added.code, added.stderr]).toEqual([
       4,
       expect.stringMatching(
-        /u-third cannot be created: it needs at least 30\.0 GB .*\/dev\/nvme1n1 has 2\d\.\d GB .* of contiguous free space/,
+        /u-third cannot be created: it needs at least 30\.0 GB.*\/dev\/nvme1n1 has 2\d\.\d GB.* of contiguous free space/,
       ),
     ]);
     expect(await status()).toContain('cp-1 u-data ready 20.0 GB (18.6 GiB) /dev/nvme1n1p1');

@@ -159,7 +159,7 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       clone.git('add', '.');
       const encrypted = read(file);
 
-      expect(await ichor('secrets check --staged')).toContain('no errors or warnings');
+      expect(await ichor('secrets check --staged')).toContain('no problems found');
       expect(await ichor(`secrets encrypt ${file} --age ${own.recipient}`, { code: 1 })).toContain('already encrypted');
       expect(await ichor(`secrets set ${file} a`, { code: 1 })).toContain('sops edit');
       expect(read(file)).toBe(encrypted);
@@ -246,7 +246,7 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       expect(await ichor(`secrets decrypt ${app}`, { env: { SOPS_AGE_KEY: flux, PATH: '' } })).toBe(
         await ichor(`secrets decrypt ${app}`),
       );
-      expect(await ichor('secrets check .sops.yaml')).toContain('no errors or warnings');
+      expect(await ichor('secrets check .sops.yaml')).toContain('no problems found');
       expect(read('.sops.yaml')).not.toContain('age: \n');
       expect(ring.exposed()).not.toContain(flux);
     });

@@ -167,7 +167,7 @@ describe.skipIf(program === undefined)('the real sops', () => {
   ])('reads the same from its own %s with %j once the advised removal is done', async (file, plain, more) => {
     const project = secretsProject(own.identity, { [file]: plain, ...rules([kim], more) });
     const before = shell(project, `sops encrypt --in-place ${file} && sops decrypt ${file}`);
-    expect(await project.ichor('secrets check .sops.yaml')).toContain('no errors or warnings');
+    expect(await project.ichor('secrets check .sops.yaml')).toContain('no problems found');
 
     project.clone.write(rules([], more));
 

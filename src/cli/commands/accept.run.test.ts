@@ -34,7 +34,7 @@ describe('an accepted warning', () => {
 
     expect(await run(NAMELESS + accept('no-identity'), 'check', '--strict')).toEqual({
       code: 0,
-      stdout: 'cluster.yaml: homelab, 5 nodes: no errors or warnings (1 accepted)\n',
+      stdout: 'cluster.yaml: homelab, 5 nodes: no problems found (1 accepted)\n',
       stderr: '',
     });
   });
@@ -169,7 +169,7 @@ describe('`ichor check` on gate programs', () => {
     ['after: [good.sh]', 'Write ./good.sh'],
     ['command: [nowhere, status]', 'nowhere is not on the PATH'],
     ['command: ["curl --fail"]', 'separate items of the list'],
-    [`command: [./good.sh], before: ["${process.execPath}"]`, 'no errors or warnings'],
+    [`command: [./good.sh], before: ["${process.execPath}"]`, 'no problems found'],
   ])('for { %s } it prints "%s"', async (gate, expected) => {
     const { code, stdout } = await run(`${SOUND}gates: { app: { ${gate} } }\n`, 'check');
 

@@ -105,7 +105,7 @@ describe('the command line', () => {
     ])
       expect(await folder.run(words)).toMatchObject({
         code: 0,
-        stdout: expect.stringContaining('windows.yaml: home, 3 nodes: no errors or warnings\n'),
+        stdout: expect.stringContaining('windows.yaml: home, 3 nodes: no problems found\n'),
       });
   });
 

@@ -92,7 +92,7 @@ export function countFindings(all: readonly Finding[]): string {
   });
   const accepted = findings.filter((finding) => finding.accepted !== undefined).length;
 
-  return `${counts.length === 0 ? 'no errors or warnings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
+  return `${counts.length === 0 ? 'no problems found' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
 }
 
 function indent(text: string): string {

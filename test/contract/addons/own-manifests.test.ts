@@ -57,7 +57,7 @@ test.each([
   ['without a name', '{ apiVersion: v1, kind: Secret, metadata: {} }', 1, 'has no metadata.name'],
   ['with an alias of nothing', 'a: *nowhere', 1, 'manifest-invalid'],
   ['empty', '# nothing\n', 0, 'manifest-empty'],
-  ['sound', CNI, 0, 'no errors or warnings'],
+  ['sound', CNI, 0, 'no problems found'],
 ])('`ichor check` reads a manifest that is %s', async (_, text, code, words) => {
   writeFileSync(folder.path('cni.yaml'), text);
 

@@ -79,7 +79,7 @@ test('the hook rejects a readable Secret from any folder, and its hint keeps the
   clone.git('add', '.');
 
   expect(said).not.toContain('hunter2');
-  expect(await ichor('secrets check --staged')).toContain('no errors or warnings');
+  expect(await ichor('secrets check --staged')).toContain('no problems found');
   expect(read('db/missed.yaml')).toMatch(/name: db\nstringData:\n +a: ENC/);
 });
 

@@ -114,7 +114,7 @@ describe('the history', () => {
   test("an admin's certificate without its key is no finding", async () => {
     const project = await withDeletedFile(TALOSCONFIG.replace(/^ +key: .*\n/m, ''));
 
-    expect(await project.ichor('secrets check --git')).toContain('no errors or warnings');
+    expect(await project.ichor('secrets check --git')).toContain('no problems found');
   });
 
   test('`secrets encrypt` succeeds although the CA keys were committed, and warns', async () => {
@@ -165,5 +165,5 @@ test("a template with Jinja's other delimiters needs no acceptance", async () =>
   const { clone, ichor } = secretsProject('', { 'secret.sops.yaml.j2': template });
   clone.commit();
 
-  expect(await ichor('secrets check --git')).toContain('no errors or warnings');
+  expect(await ichor('secrets check --git')).toContain('no problems found');
 });

@@ -99,7 +99,7 @@ test('public halves, host names and ordinary words are no leak', async () => {
   commitAndDelete(project, [...halves, certs.os.crt, atob(certs.k8s.crt), cluster.id, values].join('\n'));
 
   expect(await project.ichor('secrets check --git')).toMatch(
-    /Searched the history .* for 18 secrets of .*\nno errors or warnings/,
+    /Searched the history .* for 18 secrets \(from .*\nno problems found/,
   );
 
   commitAndDelete(project, readFileSync('test/fixtures/secrets/b-contract-1.14.yaml'));
@@ -119,7 +119,7 @@ test('a reference is searched for on any branch, no value reaches Git, and the h
   const env = { A: CANARY, PATH: `${bin}:${process.env['PATH']}` };
 
   expect(await ichor('secrets check --staged', { env })).toContain(
-    'The Git history was not searched.\nno errors or warnings',
+    'The Git history was not searched.\nno problems found',
   );
   expect(read('../bin/calls')).not.toMatch(/rev-list| log /);
 

@@ -116,7 +116,7 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     const removed = await without.apply();
 
     expect(removed, removed.message).toMatchObject({ exit: 0, plan: { steps: [] } });
-    expect(evidenceOf(without, 'match-image/w-1')).toBe('ExtensionServiceConfig/tailscale is gone');
+    expect(evidenceOf(without, 'match-image/w-1')).toBe('ExtensionServiceConfig/tailscale was removed');
     expect(await activeDocument(without, 'w-1', 'ExtensionServiceConfig')).toBeUndefined();
     expect((await without.ask('w-1', (session) => readBootedImage(session))).extensions).toEqual([]);
   });

@@ -83,9 +83,9 @@ describe('volumes at bring-up', () => {
 
       expect(first, first.message).toMatchObject({ exit: 0 });
       expect(evidence(world, 'volume-ready/cp-1/u-data')).toEqual([
-        'u-data is ready on /dev/nvme0n1p1, 10.7 GB (10.0 GiB), mounted at /var/mnt/data',
+        'u-data is ready on /dev/nvme0n1p1, 10.7 GB, mounted at /var/mnt/data',
       ]);
-      expect(evidence(world, 'volume-ready/cp-1/EPHEMERAL')[0]).toContain('21.5 GB (20.0 GiB)');
+      expect(evidence(world, 'volume-ready/cp-1/EPHEMERAL')[0]).toContain('21.5 GB');
       expect(second).toMatchObject({ exit: 0, outcomes: [], plan: { steps: [] } });
     },
   );
@@ -171,7 +171,7 @@ describe('volumes of a running node', () => {
 
     expect(refused).toMatchObject({
       exit: 4,
-      message: 'cp-1 would lose u-data on /dev/nvme0n1 with 42.9 GB (40.0 GiB)',
+      message: 'cp-1 would lose u-data on /dev/nvme0n1 with 42.9 GB',
       hint: expect.stringContaining('--confirm erase:cp-1/u-data'),
     });
     expect(byNode).toMatchObject({ exit: 4 });

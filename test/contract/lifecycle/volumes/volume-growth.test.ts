@@ -34,7 +34,7 @@ test.each([
   expect(await ichor('apply --yes')).toContain('a volume on cp-1 grows at the next boot');
 
   const status = await ichor('status --verbose');
-  expect(status).toMatch(/cp-1: u-data grows at the next boot, from 20.0 GB .* to 50.0 GB/);
+  expect(status).toMatch(/cp-1: u-data grows at the next boot, from 20.0 GB to 50.0 GB/);
   expect(status).toMatch(/█ u-data 20.0 GB .* · free 194.7 GB/);
 
   await ichor('plan');
@@ -125,7 +125,7 @@ test('a larger EPHEMERAL in front of a data volume keeps its size, and the plan 
   declare('60GiB');
 
   expect(await own.ichor('apply --yes')).toMatch(
-    /EPHEMERAL keeps its 53.7 GB .* nothing is free between it and u-data/s,
+    /EPHEMERAL keeps its 53.7 GB.* nothing is free between it and u-data/s,
   );
   expect(await own.ichor('plan')).not.toContain('keeps its');
 });
