@@ -39,7 +39,7 @@ it('check says how large an image the disk of a worker has room for', async () =
 
   expect(code, stdout).toBe(0);
   expect(stdout).toMatch(
-    /29\.8 GiB\) may be too small for the images of workloads\. .* an image above 10\.8 GiB .*install-disk-tight/,
+    /29\.8 GiB\) may be too small for the images of workloads\. .*an image above 10\.8 GiB .*install-disk-tight/,
   );
 });
 

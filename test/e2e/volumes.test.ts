@@ -115,10 +115,7 @@ describe('volumes of one node, one after another', () => {
     const done = await apply('--confirm', 'erase:cp-1/u-data');
     const plan = await start('plan').ended;
 
-    expect([refused.code, refused.stderr]).toEqual([
-      4,
-      expect.stringContaining('u-data on /dev/nvme1n1 with 40.0 GB'),
-    ]);
+    expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('u-data on /dev/nvme1n1 with 40.0 GB')]);
     expect(done.code, done.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-data ready 20.0 GB (18.6 GiB) /dev/nvme1n1p1');
     expect(await status()).toContain('cp-1 u-more ready 2.0 GB (1.9 GiB) /dev/nvme1n1p2');
@@ -176,7 +173,7 @@ describe('volumes of one node, one after another', () => {
       expect.stringMatching(/erase and recreate u-data\n\nData that will be erased/),
     ]);
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('--confirm erase:cp-1/u-data')]);
-    expect([done.code, done.stderr]).toEqual([0, expect.stringMatching(/u-data on cp-1 is (new and )?empty/)]);
+    expect([done.code, done.stderr]).toEqual([0, expect.stringMatching(/u-data on cp-1 (is|was recreated) empty/)]);
     expect(again.code, again.stderr).toBe(0);
     expect(JSON.parse(again.stdout.trim().split('\n').at(-1) ?? '')).toMatchObject({
       kind: 'run-finished',

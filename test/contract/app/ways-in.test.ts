@@ -56,7 +56,7 @@ test.each([
     'neither examine nor take over',
   ],
   ['etcd.db', Buffer.from(`${'00'.repeat(16)}edda0ced`, 'hex'), 'etcd snapshot', NO_WAY],
-  ['home.tar.age', 'age-encryption.org/v1\n\0', 'a backup', 'restore home.tar.age --dry-run'],
+  ['home.tar.age', 'age-encryption.org/v1\n\0', 'an Ichor backup', 'restore home.tar.age --dry-run'],
 ])('every command recognises %s, as its argument or in its folder', async (name, content, what, wayIn) => {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());

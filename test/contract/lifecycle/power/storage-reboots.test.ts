@@ -106,7 +106,7 @@ describe.each([
     const start = world.clock.now();
 
     expect(await world.work(work)).toMatchObject({ exit: 0 });
-    expect(said(world)).toMatch(/going on, [^"]*default\/data is still attached/);
+    expect(said(world)).toMatch(/continuing, [^"]*default\/data is still attached/);
     expect(world.clock.now() - start).toBeLessThan(seconds * 1_000);
   });
 });
