@@ -30,7 +30,7 @@ test.each([
 ])('the first plan for Talos %s', async (talos, notice) => {
   const { ichor } = await booted(file(talos));
 
-  expect(/this version of Ichor (.*? Talos v[\d.]+)/.exec(await ichor('plan', 2))?.[1]).toBe(notice);
+  expect(/this version of Ichor (.*? Talos v[\d.]*\d)/.exec(await ichor('plan', 2))?.[1]).toBe(notice);
 });
 
 test.each([

@@ -80,7 +80,7 @@ test.each([
   sh(`git clone ${URL} ../new; ls ../new/keys.sops.yaml ../new/own/Chart.yaml`);
 
   expect((await ichor('check', 'new')).stdout).toBe((await ichor('check')).stdout);
-  expect(said).toMatch(/leave out secrets\.yaml: it has .* in the clear/);
+  expect(said).toMatch(/do not commit secrets\.yaml, because it has .* in the clear/);
 });
 
 test.each([
@@ -110,7 +110,7 @@ test('a patch that has a password, or that Git ignores, is left out and named', 
 
   const { said } = await published(INIT, { '-A.yaml': login, '.gitignore': 'patches/' });
 
-  expect(said).toMatch(/leave out -A\.yaml: it has \S+password in the clear/);
+  expect(said).toMatch(/do not commit -A\.yaml, because it has \S+password in the clear/);
   expect(said).toContain('do not commit patches/a b.yaml, because Git ignores it');
 });
 
