@@ -88,7 +88,7 @@ test('a wait for power shows its cause, and goes on', async () => {
   await lab.machines.stop('cp-3');
 
   const run = lab.start('apply --yes');
-  await run.says(/warning: cp-3 does not answer/);
+  await run.says(/warning: cp-3 is unreachable/);
   await lab.wait(120_000);
   await lab.machines.start('cp-3');
 
