@@ -140,7 +140,7 @@ export const singleFailedImage: Scenario = {
 
     const { text } = await lab.ichor(APPLY, 3);
 
-    expect(text).toMatch(/the boot does not end[^]*The change was reverted on vm-1/);
+    expect(text).toMatch(/the boot does not finish[^]*The change was reverted on vm-1/);
     expect([await bootedEntry(lab), await defaultEntry(lab)]).toEqual([good, good]);
     await expectData(lab);
     lab.write(base);

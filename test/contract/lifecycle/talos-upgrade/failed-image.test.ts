@@ -53,7 +53,7 @@ test.each([
     const { exit, message } = await world.apply();
 
     expect(message).toMatch(
-      /^cp-1: the boot does not end: ext-qemu-guest-agent waits.*The change was reverted on cp-1 by rolling back the Talos image$/,
+      /^cp-1: the boot does not finish: ext-qemu-guest-agent waits.*The change was reverted on cp-1 by rolling back the Talos image$/,
     );
     expect([exit, rollbacks(world)]).toEqual([3, ['cp-1 Rollback 1']]);
     expect(world.clock.now() - since).toBeLessThan(15 * MINUTE);
