@@ -32,6 +32,13 @@ function changed(report: Evidence, change: (key: string, value: unknown) => unkn
   };
 }
 
+/** An older report lacks the newer fields, and has the wording of its own release. */
+function asInOlderReport(key: string, value: unknown): unknown {
+  if (NEWER_FIELDS.has(key)) return undefined;
+
+  return typeof value === 'string' ? value.replace('not checked until this passes: ', 'comes after: ') : value;
+}
+
 test.each<readonly [string, readonly string[], MachineFault]>([
   ['a dead node', ['cp-3'], { kind: 'dead' }],
   ['a lost quorum', ['cp-2', 'cp-3'], { kind: 'dead' }],
@@ -48,7 +55,7 @@ test.each<readonly [string, readonly string[], MachineFault]>([
     if (key === 'evidence') return ['other words'];
     return REWORDED.has(key) ? 'other words' : value;
   });
-  const older = changed(report, (key, value) => (NEWER_FIELDS.has(key) ? undefined : value));
+  const older = changed(report, asInOlderReport);
 
   expect(decisionsOn(reworded)).toEqual(decisionsOn(report));
   expect(decisionsOn(upgradeEvidence(older))).toEqual(decisionsOn(report));
