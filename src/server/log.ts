@@ -70,21 +70,17 @@ function logGaps(log: Log, { name: cluster, poll }: StateEvent['state'], logged:
   }
 }
 
+/** A node that reboots changes the order of discovery, which is no news. */
+function sortedNodeNames(spec: LoggedState['spec']): string {
+  const names = spec?.nodes.map(({ name }) => name) ?? [];
+
+  return names.toSorted().join(', ');
+}
+
 function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | undefined): void {
   const { name: cluster, file, revision, spec, fileError, error, poll, isMine } = state;
-  const nodes = spec?.nodes
-    .map(({ name }) => name)
-    .toSorted()
-    .join(', ');
-
-  if (
-    spec?.running !== undefined &&
-    nodes !==
-      before?.spec?.nodes
-        .map(({ name }) => name)
-        .toSorted()
-        .join(', ')
-  )
+  const nodes = sortedNodeNames(spec);
+  if (spec?.running !== undefined && nodes !== sortedNodeNames(before?.spec))
     log.info({ event: 'nodes-found', cluster, nodes: spec.nodes.length }, `Watching ${nodes}.`);
 
   if (spec !== undefined && spec.running === undefined && spec !== before?.spec)
