@@ -312,7 +312,7 @@ async function openSealed(path: string, identities: Identities): Promise<OpenedS
   const content = readBytes(path);
   if (isAgeFile(content))
     throw new IchorError('invalid-input', `${path} is encrypted with age as a whole, and is not a SOPS file`, {
-      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt FILE\` decrypts it, and and \`ichor secrets rotate FILE\` encrypts it for other keys.`,
+      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt FILE\` decrypts it, and \`ichor secrets rotate FILE\` encrypts it for other keys.`,
     });
 
   const text = textOf(content) ?? '';

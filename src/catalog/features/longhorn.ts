@@ -252,7 +252,7 @@ function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
   return [
     {
       ...byRule('unknown-volume'),
-      message: `feature \`longhorn\` refers to volumeolume \`${name}\`, which \`${node.name}\` does not have`,
+      message: `feature \`longhorn\` refers to volume \`${name}\`, which \`${node.name}\` does not have`,
       hint:
         node.volumes.length === 0
           ? 'The node has no volumes.'

@@ -55,7 +55,7 @@ function requireFeatureFiles(cluster: Cluster, name: string): readonly FeatureFi
 
   const others = names.filter((other) => featureFiles(cluster, other).length > 0);
   throw new IchorError('invalid-input', `feature ${name} has no files to write`, {
-    hint: `\`ichor explain ${name}\` shows what it needs${others.length === 0 ? '' : `. Files can be exported foror ${others.join(', ')}`}.`,
+    hint: `\`ichor explain ${name}\` shows what it needs${others.length === 0 ? '' : `. Files can be exported for ${others.join(', ')}`}.`,
   });
 }
 

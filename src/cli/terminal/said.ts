@@ -47,7 +47,7 @@ export class Said {
     const colon = [...sentence.matchAll(/: /g)].find(({ index }) => isKnown(sentence.slice(index + 2)));
     if (colon === undefined) return [sentence];
 
-    // A label, such as "hint" or a node's name, says nothing by itself. Neither does "It last waited for".
+    // Drop a lead that means nothing alone: a label, a node's name, or an open phrase such as "It last waited for".
     const lead = sentence.slice(0, colon.index);
     if (!/\w \w/.test(lead) || / (?:for|with)$/.test(lead)) return [];
 

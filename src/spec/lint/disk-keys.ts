@@ -52,7 +52,7 @@ function checkOnlyKey(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
   return [
     keyFinding(cluster, node, first, {
       ...byRule('tpm-only-key'),
-      message: `the TPM holds the only key of ${volumes.map(({ name }) => name).join(', ')} on \`${node.name}\`. A firmware update that changess the Secure Boot state (PCR 7) locks the data`,
+      message: `the TPM holds the only key of ${volumes.map(({ name }) => name).join(', ')} on \`${node.name}\`. A firmware update that changes the Secure Boot state (PCR 7) locks the data`,
       hint: `Add a second key in another slot, such as \`kms\`.${hasOption ? ' Or, before the volume is created, write `tpm: {options: {pcrs: []}}`: the key then opens with Secure Boot off, too.' : ''}`,
     }),
   ];

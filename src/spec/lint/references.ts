@@ -150,7 +150,7 @@ function checkFeatures(cluster: LintedCluster): readonly Finding[] {
       .filter((name) => !names.includes(name))
       .map((name) => {
         const guess = nearest(name, names);
-        const message = `feature \`${feature.name}\` refers to node node \`${name}\`, which does not exist`;
+        const message = `feature \`${feature.name}\` refers to node \`${name}\`, which does not exist`;
 
         return findingAt(
           cluster,

@@ -65,7 +65,7 @@ function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Fi
 export function sharedDiskProblem(node: string, device: string): Problem {
   return {
     ...byRule('install-disk-has-data'),
-    message: `${device} is the install disk of \`${node}\`, and \`machine.disks\` uses it too, so the install woulduld overwrite its data`,
+    message: `${device} is the install disk of \`${node}\`, and \`machine.disks\` uses it too, so the install would overwrite its data`,
     hint: 'Set `install.disk` to another disk, or correct the `device`. `ichor discover` lists the disks.',
   };
 }

@@ -50,7 +50,7 @@ testAdmit(reboot, { role: 'worker' }, [
   ['its first Node is not Ready', withApi(before, { ...FIRST, ready: false }), 'the first Node'],
   ['the new cluster does not answer', before, 'the API is silent'],
   [
-    'it can register by itself',
+    'it can register without a reboot',
     withApi(seen(secure('cp-1', RUNNING, UNREGISTERED, boot('1'))), FIRST),
     'automatically',
   ],
