@@ -86,7 +86,8 @@ async function storePassword(backups: VolumeBackups, live: string | undefined, c
   else
     context.report(`warning: ${passwordFile} was missing, so Ichor wrote it again from the cluster's Secret`, 'notice');
 
-  return `the password is in ${passwordFile}`;
+  // A run that is killed never prints its "Next:", so the step's own line gives the instruction too.
+  return `wrote ${passwordFile}, which you must commit`;
 }
 
 /** The engine would take an unreachable store for a lost reply of the cluster, and try again until its deadline. */

@@ -1,7 +1,9 @@
 /** The feature `volume-backup` in sequence with the commands that erase and restore PVCs, on simulated machines. */
 import { describe, expect, test } from 'vitest';
+import { advance, EMPTY_PROGRESS } from '../../../../src/app/views/progress.ts';
 import { historiesOf, unrestoredHistory } from '../../../../src/backup/volumes/histories.ts';
 import { sleep } from '../../../../src/base/system.ts';
+import { RunLog } from '../../../../src/cli/terminal/run-log.ts';
 import { convergeUnattended } from '../../../../src/lifecycle/apply/index.ts';
 import type { Operation } from '../../../../src/lifecycle/core/runner/operation.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
@@ -77,6 +79,17 @@ describe('the password', () => {
     expect(passwordFileOf(world.simulation).password).toBeUndefined();
     expect(await world.apply()).toMatchObject({ exit: 0, saved: [{ path: 'volume-backup.sops.yaml' }] });
     expect((await world.plan()).plan.steps).toEqual([]);
+  });
+
+  test('is to be committed, which the run says at once and again at its end', async () => {
+    const world = await operatorWorld(fileWithBackups(), { inside: await backedUpWorld(FILE) });
+
+    const { saved } = await world.apply();
+
+    let progress = EMPTY_PROGRESS;
+    const log = world.events.map((event) => new RunLog().lineOf(event, (progress = advance(progress, event))));
+    expect(log.join('\n')).toContain('✓ cluster  wrote volume-backup.sops.yaml, which you must commit');
+    expect(saved?.[0]?.safeguard).toMatch(/^Commit volume-backup\.sops\.yaml/);
   });
 
   test('comes back from the cluster, and is never replaced while backups need it', async () => {
