@@ -4,10 +4,10 @@
  */
 import { writeNode } from '../../lifecycle/config/index.ts';
 import {
-  CHANGES_A_VOLUME,
   claimsErasedBy,
   consentToken,
   emptyEtcdToken,
+  ERASED_VOLUMES,
   traitsOf,
   type Plan,
 } from '../../lifecycle/core/index.ts';
@@ -37,6 +37,14 @@ export function errorsOf(plan: Plan): readonly Finding[] {
 
 export function isError(plan: Plan, finding: Finding): boolean {
   return finding.severity === 'error' || finding.stops !== undefined || refusesDespiteConsents(plan, finding);
+}
+
+/** True if the note only gives the reason for which the error stops the run. A note about another node or add-on says something new. */
+export function repeatsStop(note: Finding, error: Finding): boolean {
+  const isAbout = (key: 'node' | 'addon'): boolean =>
+    note[key] === undefined || error[key] === undefined || note[key] === error[key];
+
+  return error.stops !== undefined && note.rule === error.rule && isAbout('node') && isAbout('addon');
 }
 
 /** True if a step would be refused, whatever the user consents to. */
@@ -86,8 +94,7 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
     case 'volumes-backed-up':
       return plan.steps.some((step) => step.node === node && claimsErasedBy(step).length > 0);
     case 'way-back':
-      // The table of erased data already says that the change is final.
-      return message.includes(CHANGES_A_VOLUME) && plan.steps.some((step) => traitsOf(step).destroys !== undefined);
+      return subject === ERASED_VOLUMES;
     case 'node-unreachable':
       return isYetToNetboot(input, node);
     case 'node-edited':

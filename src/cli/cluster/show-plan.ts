@@ -3,7 +3,7 @@
  * errors may follow.
  */
 import { withoutAskedFlags } from '../../app/views/asked-consents.ts';
-import { errorsOf, isError, notesOf } from '../../app/views/plan-notes.ts';
+import { errorsOf, isError, notesOf, repeatsStop } from '../../app/views/plan-notes.ts';
 import { GivenConsents, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
 import { RULES } from '../../reference/rules/rules.ts';
 import { fileFindings } from '../../render/configured.ts';
@@ -133,11 +133,9 @@ function takeNotes({ fileWarnings }: IchorContext, shown: ShownPlan): readonly F
   const errors = shown.plan.findings.filter((one) => isError(shown.plan, one));
   const ofPlan = notesOf(shown).filter((one) => !errors.includes(one) && !isIn(one, printed));
   const waiting = fileWarnings?.waiting.splice(0).filter((one) => !isIn(one, [...errors, ...ofPlan])) ?? [];
+  const notes = [...ofPlan.map((one) => asInCheck(one, shown.cluster)), ...waiting];
 
-  // A warning under the rule that stops the run would give the reason a second time.
-  const stopping = new Set(errors.flatMap(({ rule, stops }) => (stops === undefined ? [] : rule)));
-
-  return [...ofPlan.map((one) => asInCheck(one, shown.cluster)), ...waiting].filter(({ rule }) => !stopping.has(rule));
+  return notes.filter((note) => !errors.some((error) => repeatsStop(note, error)));
 }
 
 /** Counts the file's warnings that only `check` prints, as `check` counts them. */

@@ -1,4 +1,5 @@
 /** Finds the config changes that cannot be taken back, and keeps them apart from those that can. */
+import { CHANGES_A_VOLUME } from '../core/step/revert-method.ts';
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
@@ -57,7 +58,7 @@ export function manifestEditsApart(
 
 /** No config step sends a key: only a rotation does, or a step of a volume. */
 function whyItLasts({ facts }: NodeObservation, difference: ConfigDifference): string | undefined {
-  if (MACHINE_DISKS.has(difference)) return 'it changes a volume';
+  if (MACHINE_DISKS.has(difference)) return CHANGES_A_VOLUME;
   if (ETCD_SUBNETS.has(difference)) return "the other members follow etcd's new address";
   if (!ETCD_IMAGE.is(difference)) return undefined;
 

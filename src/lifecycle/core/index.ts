@@ -78,4 +78,5 @@ export { emptyEtcdToken } from './consent/consent.ts';
 export { mayHaveHadVariables, provesNoRecord } from './engine/variables-without-api.ts';
 export { withKeptPlainVar } from './corrections/plain-var.ts';
 export { offerText } from './consent/offer.ts';
-export { CHANGES_A_VOLUME, revertsOnFailure, revertMethodOf } from './step/revert-method.ts';
+export { ERASED_VOLUMES } from './plan/revert-findings.ts';
+export { revertsOnFailure, revertMethodOf } from './step/revert-method.ts';

@@ -165,6 +165,24 @@ test('A disk that is wiped has the size that its install showed', async () => {
   expect(plan.consents?.map(({ loss }) => loss).join()).toContain('/dev/sda (SIMULATED SSD, 275 GB) with ');
 });
 
+test.each([
+  ['is left out where the plan lists erased data', '', false],
+  ['stays for a node that loses no data', ', volumes: { cache: { size: 10GB, disk: { size: ">= 900GB" } } }', true],
+])('The notice that a change of a volume is final %s', async (_, ofOtherNode, isShown) => {
+  const withVolumes = (size: string, other: string): string =>
+    FILE.replace(/(cp-1: \{.*) \}$/m, `$1, volumes: { data: { size: ${size}, disk: { size: ">= 900GB" } } } }`).replace(
+      /(cp-2: \{.*) \}$/m,
+      `$1${other} }`,
+    );
+  const inside = await edited(withVolumes('40GB', ''), {}, three);
+  expect(await inside.apply()).toMatchObject({ exit: 0 });
+
+  const screen = oneLine(await screenOf(await operatorWorld({ text: withVolumes('20GB', ofOtherNode) }, { inside })));
+
+  expect(screen).toContain('Data that will be erased');
+  expect(screen.includes('cannot be reverted, because it changes a volume')).toBe(isShown);
+});
+
 test('A removed firewall rule shows what it allowed', async () => {
   const before = await edited(withPatches(FIREWALL), {}, three);
   await before.apply();

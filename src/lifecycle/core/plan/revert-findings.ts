@@ -6,14 +6,16 @@ import type { Cluster } from '../../../spec/model.ts';
 import { withoutNodeName } from '../step/outcome.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { isSameMinor, revertsOnFailure, revertMethodOf } from '../step/revert-method.ts';
+import { CHANGES_A_VOLUME, isSameMinor, revertsOnFailure, revertMethodOf } from '../step/revert-method.ts';
 import { nodesText } from './pending-text.ts';
 import { etcdVersion } from '../../../catalog/etcd-arguments.ts';
+
+/** The subject of a notice about volumes whose nodes all lose data in this plan. The list of erased data already tells that this is final. */
+export const ERASED_VOLUMES = 'erased-volumes';
 
 export function revertFindings(cluster: Cluster, steps: readonly Step[]): readonly Finding[] {
   if (!revertsOnFailure(cluster)) return [];
 
-  const nodesOf = (some: readonly Step[]): string => nodesText([...new Set(some.flatMap(({ node }) => node ?? []))]);
   const [configs = [], versions = []] = ['config', 'version'].map((kind) =>
     steps.filter((step) => revertMethodOf(step).kind === kind),
   );
@@ -36,19 +38,37 @@ export function revertFindings(cluster: Cluster, steps: readonly Step[]): readon
     return revertMethod.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: revertMethod.why }] : [];
   });
   const changes = steps.filter((step) => revertMethodOf(step).kind !== 'unconcerned');
-  const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
-    const nodes = nodesOf(alike.map(({ step }) => step));
-    const [{ step: first }] = alike;
-    if (first.node === undefined) return `"${kindOf(first).describe(first)}" cannot be reverted, because ${why}`;
-    if (alike.length === changes.length) return `the change on ${nodes} cannot be reverted, because ${why}`;
+  const erasing = new Set(steps.filter((step) => traitsOf(step).destroys !== undefined).map(({ node }) => node));
 
-    const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));
-    const [title] = titles;
-    const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
-    return `on ${nodes}, the step "${title}"${more} cannot be reverted, because ${why}`;
+  const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, [first, ...others]]) => {
+    const alike = [first.step, ...others.map(({ step }) => step)] as const;
+    const isErased = why === CHANGES_A_VOLUME && alike.every(({ node }) => erasing.has(node));
+
+    return {
+      message: `${changeText(alike, alike.length === changes.length)} cannot be reverted, because ${why}`,
+      ...(isErased && { subject: ERASED_VOLUMES }),
+    };
   });
 
-  return [...partial, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
+  const notices = [...partial.flatMap((message) => (message === false ? [] : { message })), ...limits];
+  return notices.map((notice) => ({ ...byRule('way-back'), ...notice }));
+}
+
+/** `isWholeChange` is true if the plan has no other step that changes a config. */
+function changeText(steps: readonly [Step, ...Step[]], isWholeChange: boolean): string {
+  const [first] = steps;
+  if (first.node === undefined) return `"${kindOf(first).describe(first)}"`;
+  if (isWholeChange) return `the change on ${nodesOf(steps)}`;
+
+  const titles = new Set(steps.map((step) => withoutNodeName(kindOf(step).describe(step), step.node)));
+  const [title] = titles;
+  const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
+
+  return `on ${nodesOf(steps)}, the step "${title}"${more}`;
+}
+
+function nodesOf(steps: readonly Step[]): string {
+  return nodesText([...new Set(steps.flatMap(({ node }) => node ?? []))]);
 }
 
 function bringsEtcdMinor(step: Step): boolean {
