@@ -37,6 +37,6 @@ test('an extra Node fails one condition, and later conditions are still checked'
   const of = (name: string): unknown => conditions.find((condition) => condition.name === name);
 
   expect(of('nodes-registered')).toMatchObject({ state: 'failed', message: 'not in the file: old-1' });
-  expect(of('nodes-schedulable')).toMatchObject({ state: 'waiting', message: 'cordoned: w-1' });
+  expect(of('nodes-schedulable')).toMatchObject({ state: 'waiting', message: 'w-1 is cordoned' });
   expect(conditions.filter(({ message }) => message.includes('the registered nodes match'))).toEqual([]);
 });

@@ -227,7 +227,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
         initramfs: sandbox.path('initramfs'),
         commandLine: `${commandLine} ${CLAIMED_MAC}=${mac}`,
       },
-      until: server.waitFor('w-1 is waiting for a config because w-1 already received its config at', 1, LONGEST_MS),
+      until: server.waitFor('w-1 is waiting for a config because it already received its config at', 1, LONGEST_MS),
     });
     expect(stranger).not.toContain(HAS_CONFIG);
 
@@ -238,7 +238,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
         const { node } = MACHINES[index] ?? {};
         await server.waitFor(`${node}: is installed`);
         machine.pressEnter();
-        await server.waitFor(`${node} is waiting for a config because ${node} is already installed`, 1, LONGEST_MS);
+        await server.waitFor(`${node} is waiting for a config because it is already installed`, 1, LONGEST_MS);
         return machine.end();
       }),
     );

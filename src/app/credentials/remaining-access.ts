@@ -42,7 +42,7 @@ async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]
 
   // Removing Flux' own key is a step of its replacement.
   if (places.length > 0 && !removed.every((key) => recipients.includes(key)))
-    ways.push(`Flux's key in ${places.join(', ')}: replace it if the removed key ever had access to that file`);
+    ways.push(`Flux's key. If the removed key could ever decrypt ${places.join(' or ')}, give Flux a new key`);
   if (cluster.backup?.recipients?.some((key) => removed.includes(key)))
     ways.push(`\`backup.recipients\` of ${cluster.file}: delete the key there`);
 

@@ -49,7 +49,7 @@ function etcdSentence({ etcd }: BackupSummary, now: number): string {
   if (etcd === 'unread') return 'The etcd backups cannot be listed.';
   if (etcd === 'none') return 'No backup found for etcd.';
 
-  return `The last etcd backup is ${ageText(Math.max(now - etcd, 0))} old.`;
+  return `The last etcd backup is ${now - etcd < 60_000 ? 'less than a minute' : ageText(now - etcd)} old.`;
 }
 
 /** Undefined if the cluster has no node-local PVC. */

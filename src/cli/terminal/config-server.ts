@@ -11,7 +11,7 @@ function describe(event: ConfigServerEvent): string {
     case 'armed':
       return `${event.node} is armed until ${clockTime(event.until)}. The first matching machine will receive this node's config.`;
     case 'waiting':
-      return `${event.node ?? 'a machine'} is waiting for a config because ${event.why}\n  the machine is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
+      return `${waitingText(event)}\n  the machine is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
     case 'approved':
       return `${event.node}: ${event.by === 'window' ? 'armed' : 'approved by its code'}; it is ${describeMachine(event.machine)}`;
     case 'to-maintenance':
@@ -27,6 +27,12 @@ function describe(event: ConfigServerEvent): string {
     case 'turned-away':
       return `rejected ${event.address}: ${event.why}`;
   }
+}
+
+function waitingText({ node, why }: ConfigServerEvent & { kind: 'waiting' }): string {
+  const isAboutNode = node !== undefined && why.startsWith(`${node} `);
+
+  return `${node ?? 'a machine'} is waiting for a config because ${isAboutNode ? `it${why.slice(node.length)}` : why}`;
 }
 
 function approvalHint(node: string | undefined): string {

@@ -1,5 +1,5 @@
 /** No Node is cordoned. A run does not wait for a Node that the user has cordoned. */
-import { counted } from '../../base/plural.ts';
+import { counted, plural } from '../../base/plural.ts';
 import { isCordonedByUser } from '../../kubernetes/drain/cordon.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
@@ -15,6 +15,8 @@ export const nodesSchedulable: HealthCheck = {
       if (cordoned.length === 0) return succeeded(counted(nodes.length, 'node'));
       const isIntended =
         input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByUser(node));
-      return (isIntended ? waiting : failed)(`cordoned: ${cordoned.join(', ')}`, cordoned);
+      const message = `${cordoned.join(', ')} ${plural(cordoned.length, 'is', 'are')} cordoned`;
+
+      return (isIntended ? waiting : failed)(message, cordoned);
     }),
 };

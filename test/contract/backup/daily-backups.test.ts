@@ -50,7 +50,7 @@ test('the first change of a day takes a backup, except in CI, and a failure is o
   const [daily, ...others] = await backups();
   expect([daily?.source, others]).toEqual(['daily', []]);
   expect(await ichor(`backup verify ${daily?.location}`)).toContain('is intact');
-  expect(await ichor('status')).toMatch(/^The last etcd backup is \d+ minutes? old\.$/m);
+  expect(await ichor('status')).toMatch(/^The last etcd backup is (\d+|less than a) minutes? old\.$/m);
 
   const directory = dirname(daily?.location ?? '');
   rmSync(directory, { recursive: true });

@@ -4,8 +4,11 @@ import { simulatedLab } from '../../support/simulated-lab.ts';
 import { runOnSimulation } from '../../talos/lab/simulated-command.ts';
 
 test.each([
-  ['plan', /Unavailable: the Kubernetes API, once for 20 to 50 s.* Pods keep running/i],
-  ['rotate kubernetes-ca --dry-run', /Unavailable: the Kubernetes API, 3 times for 20 to 50 s(?!.*Pods keep running)/i],
+  ['plan', /Unavailable: the Kubernetes API, for 20 to 50 seconds while it restarts.* Pods keep running/i],
+  [
+    'rotate kubernetes-ca --dry-run',
+    /Unavailable: the Kubernetes API, for 20 to 50 seconds at each of its 3 restarts(?!.*Pods keep running)/i,
+  ],
   ['rotate talos-ca --dry-run', /^(?=.*rotate the Talos)(?!.*Unavailable:)/i],
 ])('ichor %s says %s', async (command, expected) => {
   const { lab, simulation, folder } = await simulatedLab();

@@ -44,7 +44,7 @@ test.each(['recipients', 'rotate'])('a removal by `secrets %s` names all that st
   expect(said.match(/^ {2}- [^:,]+(?:, \.[^:]+)?/gm)).toEqual([
     '  - a rule in ../.sops.yaml',
     '  - ../flux.sops.yaml, ../secrets.sops.yaml',
-    "  - Flux's key in ../flux.sops.yaml",
+    "  - Flux's key. If the removed key could ever decrypt ../flux.sops.yaml",
     '  - `backup.recipients` of ../cluster.yaml',
   ]);
 });

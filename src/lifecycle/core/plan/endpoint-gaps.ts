@@ -1,5 +1,4 @@
 /** Reports API server restarts that interrupt the endpoint because no other control plane can take it over. */
-import { plural } from '../../../base/plural.ts';
 import { knownIpsIn } from '../../../observe/facts/known-ips.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import { controlPlaneAtEndpoint } from '../../../spec/etcd-starter.ts';
@@ -18,9 +17,10 @@ export function endpointGapFindings(
   const count = steps.filter((step) => step.node === alone?.name && traitsOf(step).restartsApiServer === true).length;
   if (alone === undefined || count === 0) return [];
 
-  const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
   const what = 'the Kubernetes API';
-  const when = `${count === 2 ? 'twice' : plural(count, 'once', `${count} times`)} for 20 to 50 s, while the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`;
+  const why = planes.length === 1 ? 'is the only control plane' : 'has the address of the endpoint';
+  const times = count === 1 ? ' while it restarts' : ` at each of its ${count} restarts`;
+  const when = `for 20 to 50 seconds${times}, because ${alone.name} ${why}${keepsPods ? '. Pods keep running' : ''}`;
 
   return [
     {
