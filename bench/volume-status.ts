@@ -107,7 +107,7 @@ async function measureCluster(folder: string) {
 
     // The PVCs come later, since the simulator is slow to back up so many.
     addClaims(simulation);
-    const listed = snapshots().map((fields, id) => ({ id, fields }));
+    const listed = snapshots().map((fields, index) => ({ id: String(index), fields }));
     writeFileSync(simulatedSnapshotsFile(worldFile), JSON.stringify(listed));
 
     const { backups } = JSON.parse((await ichor(folder, 'status', '--output', 'json')).stdout);

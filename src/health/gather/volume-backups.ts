@@ -17,7 +17,7 @@ import { backupJobName, VOLUME_BACKUP_PLACES } from '../../catalog/features/volu
 import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
 import type { KubernetesSession, ObjectServer } from '../../kubernetes/port.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
-import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
+import { readClaimFolder, type ClaimFolder, type MarkListings } from '../../observe/facts/claim-folder.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn, type Fact, type Observation } from '../../observe/facts/observation.ts';
 import { backedUpNode, coverageOf, type Coverage } from '../../spec/volume-backup.ts';
@@ -98,9 +98,13 @@ export async function readVolumeBackups(
   // Before the feature is installed, its password and its repository need not exist.
   if (listed.kind === 'unread') return { whyUnread: jobs.length > 0 ? listed.why : undefined, claims: [], jobs };
 
-  const known = { input, observation, jobs, backups: listed.value, accepted: losses?.accepted ?? [] };
-  const present = await Promise.all(bound.map((claim) => readClaim(claim, known)));
-  const others = listed.value.filter((backup) => !bound.some(({ claim }) => claim === backup.claim));
+  const marks = new Map(input.nodes.map(({ spec }): [string, MarkListings] => [spec.name, new Map()]));
+  const known = { input, observation, jobs, marks, backups: listed.value, accepted: losses?.accepted ?? [] };
+
+  const byClaim = Map.groupBy(listed.value, ({ claim }) => claim);
+  const present = await Promise.all(bound.map((one) => readClaim(one, byClaim.get(one.claim) ?? [], known)));
+  const boundNames = new Set(bound.map(({ claim }) => claim));
+  const others = listed.value.filter(({ claim }) => !boundNames.has(claim));
   const { lost, unclaimed } = await readWithoutFolder(others, session, known);
 
   const all = [...present.flat(), ...lost];
@@ -195,12 +199,18 @@ interface Known {
   readonly input: HealthInput;
   readonly observation: Observation;
   readonly jobs: readonly JobEvidence[];
+  /** By node. */
+  readonly marks: ReadonlyMap<string, MarkListings>;
   readonly backups: readonly VolumeBackup[];
   readonly accepted: readonly LostFiles[];
 }
 
-async function readClaim(bound: LocalPathClaim, known: Known): Promise<readonly ClaimEvidence[]> {
-  const { input, observation, jobs, backups } = known;
+async function readClaim(
+  bound: LocalPathClaim,
+  backups: readonly VolumeBackup[],
+  known: Known,
+): Promise<readonly ClaimEvidence[]> {
+  const { input, observation, jobs, marks } = known;
   const { cluster, signal } = input;
   const { claim, host, path } = bound;
   const node = input.nodes.find(({ spec }) => nodeObjectName(spec.name, observation) === host);
@@ -209,7 +219,8 @@ async function readClaim(bound: LocalPathClaim, known: Known): Promise<readonly 
   if (coverage === 'excluded') return [];
 
   const deadVolume = deadVolumeAt(path, nodeIn(observation, name)?.facts);
-  const reading = node?.kind === 'open' && !deadVolume ? readClaimFolder(node.session, path, { signal }) : undefined;
+  const reading =
+    node?.kind === 'open' && !deadVolume ? readClaimFolder(node.session, path, { signal }, marks.get(name)) : undefined;
   const folder = await reading?.catch(() => void signal.throwIfAborted());
   const mark = folder?.kind === 'files' ? parseHistoryMark(folder.mark) : undefined;
   const histories = historiesOf(backups, claim);
