@@ -26,7 +26,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'A firewall on the boot server, or a container without the host’s network, blocks broadcasts',
-        cure: 'Open UDP 67, 69 and 4011 and the HTTP port. Run a container with `--network host`.',
+        cure: 'Open UDP 67, 69 and 4011 and the HTTP port. If the boot server runs in a container, start it with `--network host`.',
       },
       {
         why: 'The switch port is still in its learning phase (STP) when the firmware asks',

@@ -36,7 +36,7 @@ export function unfilledFinding(
     kind === 'empty'
       ? {
           rule: 'empty-value' as const,
-          message: `\`${text}\` has no value, so it was not filled in`,
+          message: `\`${text}\` has no value, because it was not filled in`,
           hint: `Give the variable a value, or remove it. ${literalHint}`,
         }
       : {

@@ -258,7 +258,7 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   if (blockingFindings.some(({ rule }) => rule === 'bundle-shared'))
     return 'Nothing is planned, because another cluster has these secrets.';
   if (blockingFindings.some(({ node }) => node !== undefined))
-    return `Nothing is planned for ${named(blockingFindings)} until its errors are fixed.`;
+    return `Nothing is planned for ${named(blockingFindings)} until the errors are fixed.`;
   if (blockingFindings.length > 0)
     return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file.';
 

@@ -137,7 +137,7 @@ export function describeProbe(probe: Probe): string {
     case 'pods':
       return `pods ${probe.selector} are Running`;
     case 'unseen':
-      return `check this yourself: ${probe.what}`;
+      return `${probe.what} (verify this yourself)`;
   }
 }
 

@@ -69,9 +69,9 @@ const request = (conditions: readonly object[]): LiveObject => ({
 
 test.each([
   [storage, [], 'skipped', 'no StorageClass'],
-  [storage, [storageClass('fast'), claim('Bound')], 'succeeded', 'fast; 1 PVCs are bound'],
+  [storage, [storageClass('fast'), claim('Bound')], 'succeeded', 'fast; 1 bound PVC'],
   [storage, [storageClass('fast'), claim('Pending')], 'waiting', '1 of 1 PVCs have no volume: x/data'],
-  [storage, [LATE, claim('Pending')], 'succeeded', 'fast; 0 PVCs are bound'],
+  [storage, [LATE, claim('Pending')], 'succeeded', 'fast; 0 bound PVCs'],
   [storage, [LATE, usedClaim()], 'waiting', '1 of 1 PVCs have no volume: x/data'],
   [storage, [storageClass('fast'), storageClass('slow')], 'waiting', 'fast and slow are both the default'],
   [ingress, [], 'skipped', 'no LoadBalancer'],

@@ -1,4 +1,5 @@
 /** Reports storage classes, their owners, and unbound claims. */
+import { counted } from '../../base/plural.ts';
 import { ownerOf, ownerText } from '../../kubernetes/addons/owner.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
@@ -58,7 +59,7 @@ export const storage: HealthCheck = {
         );
 
       return succeeded(
-        `${classes.map(nameOf).join(', ') || 'no class'}; ${claims.length - open.length} PVCs are bound`,
+        `${classes.map(nameOf).join(', ') || 'no class'}; ${counted(claims.length - open.length, 'bound PVC')}`,
         evidence,
       );
     }),

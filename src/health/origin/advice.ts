@@ -73,7 +73,9 @@ function advise(remedy: Parts, traced: Traced): Parts {
   if (missing.length > 0) {
     const undo = undoOf(traced.elsewhere, traced.evidence, traced.findPlan);
     const names = listed(missing.map(({ object }) => object));
-    return [`The cluster lacks ${names}. Run `, undo.command, ' to restore it.', ...sideEffects(undo, traced)];
+    const purpose = ` to restore ${missing.length === 1 ? 'it' : 'them'}.`;
+
+    return [`The cluster lacks ${names}. Run `, undo.command, purpose, ...sideEffects(undo, traced)];
   }
 
   const forSettings = hasFile ? (written.length > 0 ? forFile : forNoSetting) : forNodeConfig;

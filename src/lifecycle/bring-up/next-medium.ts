@@ -90,7 +90,7 @@ export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<s
   return [...groupBy(outdated, ({ why = '' }) => why)].map(([why, media]): Finding => {
     const harmless = media.some(({ mayBoot }) => mayBoot)
       ? `Otherwise ${COLD_BOOT}.`
-      : 'Ichor can still install a node from the old Talos.';
+      : 'This is not urgent, because Ichor can still install a node from the old Talos.';
 
     return {
       rule: 'boot-media-outdated',

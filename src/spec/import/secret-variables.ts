@@ -155,7 +155,7 @@ export function exposedVariableNotes(text: string, variableValues: readonly stri
 
     const [, key = 'a value'] = /^[\s-]*([a-z]+):/i.exec(line) ?? [];
     const reason =
-      'it has the value of a previous variable in the clear, since this key takes no reference. Before you commit the file, move that entry into a patch, as `${NAME}`';
+      'it has a value in the clear that used to come from a variable, since this key takes no reference. Before you commit the file, move that entry into a patch, as `${NAME}`';
     return [{ kind: 'check', place: `line ${index + 1} of the cluster file`, what: key, reason }];
   });
 }

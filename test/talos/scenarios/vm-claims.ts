@@ -90,7 +90,7 @@ async function expectInUse(lab: Lab, words: string): Promise<void> {
 async function expectLeftToPerson(lab: Lab, claim: string): Promise<void> {
   if (!lab.isReal) return;
   const watcher = lab.start('watch --apply --interval 5');
-  await expectSaid(lab, watcher, new RegExp(`apply-held.*removes the data of kube-system/${claim}`));
+  await expectSaid(lab, watcher, new RegExp(`apply-held.*unmounts or hides the data of kube-system/${claim}`));
   await watcher.stop();
 }
 

@@ -20,9 +20,11 @@ export const backupOld = defineRule({
     if (newest !== undefined && at - newest.takenAt <= maxAgeMs) return false;
 
     const found =
-      newest === undefined ? 'There is no backup' : `The newest backup is ${ageText(at - newest.takenAt)} old`;
+      newest === undefined
+        ? 'There is no backup.'
+        : `The newest backup is ${ageText(at - newest.takenAt)} old (the limit is ${ageText(maxAgeMs)}).`;
     const evidence = [
-      `${found} (the limit is ${ageText(maxAgeMs)}).`,
+      found,
       ...backups.listed.value.slice(0, 1).flatMap(whyNotCounted),
       ...(hasJob ? ['The CronJob talos-backup has not created a recent backup.'] : []),
     ];

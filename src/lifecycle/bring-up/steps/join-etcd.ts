@@ -42,7 +42,7 @@ function judge(step: JoinStep, observation: Observation): Judgement {
     case 'member':
       if (etcd.value.self.learner) return judgeLearner(step, etcd.value, observation);
       if (!etcd.value.healthy) return pending(`etcd on ${step.node} to become healthy`);
-      return done(`etcd member ${etcd.value.self.id} is one of ${etcd.value.members.length} healthy voting members`);
+      return done(`etcd member ${etcd.value.self.id} is a healthy voting member`);
   }
 }
 

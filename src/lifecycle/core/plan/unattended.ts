@@ -59,7 +59,7 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
   const traits = traitsOf(step);
   const target = upgradeTargetOf(step);
   if (target !== undefined && input.heldEdits?.some((edit) => edit.target === target)) return WHY_HELD;
-  if (traits.takesFrom !== undefined) return `it removes the data of ${traits.takesFrom.join(', ')}`;
+  if (traits.takesFrom !== undefined) return `it unmounts or hides the data of ${traits.takesFrom.join(', ')}`;
   if (traits.waitsWith !== undefined)
     return `it belongs together with a change that never runs unattended (${traits.waitsWith.join(', ')})`;
 

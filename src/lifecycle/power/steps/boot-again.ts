@@ -168,7 +168,7 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
   return (
     checkLostEtcd(step.args, node) ??
     missing ??
-    done(`rebooted into Talos ${valueOf(node.facts.talos) ?? 'an unknown version'}`)
+    done(`rebooted into Talos ${valueOf(node.facts.talos) ?? '(version unknown)'}`)
   );
 }
 

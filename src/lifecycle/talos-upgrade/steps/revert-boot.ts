@@ -72,7 +72,7 @@ function judge(step: RevertStep, observation: Observation): Judgement {
 function judgeDefault({ args: { keeps } }: RevertStep, node: NodeObservation): Judgement {
   // GRUB has started its default, so the next round only has to compare the image with the file.
   if (keeps === undefined || (hasGrub(node) && otherNextBoot(node) === undefined))
-    return done(`rebooted into Talos ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
+    return done(`rebooted into Talos ${valueOf(node.facts.talos) ?? '(version unknown)'}`);
 
   const entries = bootEntriesOf(node);
   if (entries === undefined) return pending(`${node.node} to report its next boot`);
