@@ -2,6 +2,7 @@
 import { type Recipe, runsNoPods } from '../../addons/recipe.ts';
 import { recipeText, recipesOf } from '../../addons/recipes.ts';
 import { disruptsPods, isDowngrade, versionChange, rollbackHint } from '../../addons/upgrade-path.ts';
+import { VOLUME_BACKUP } from '../../catalog/features/volume-backup.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
@@ -29,6 +30,7 @@ import {
   type WantedAddon,
 } from './addon-state.ts';
 import { gitFindings, isManagedByGitOps, originText } from './cni-from-git.ts';
+import { backupDelayFinding } from './held-backups.ts';
 import { cniDelayFinding } from './held-cni.ts';
 import { findProductConflict } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
@@ -62,6 +64,10 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isClusterStarting = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
   if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
 
+  // A run reaches the add-ons only through a control plane of the file.
+  const hasNoWayIn = controlPlanes(cluster).every(({ name }) => draft.barred.has(name));
+  if (observation.platform?.kind === 'unread' && hasNoWayIn) return [];
+
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
   if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(draft, recipe)];
 
@@ -88,7 +94,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   if (findings.some(({ severity }) => severity === 'error')) return findings;
 
   const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
-  const delayFinding = step && addonDelayFinding(draft, recipe, state);
+  const delayFinding = step && addonDelayFinding(draft, step, state);
   if (delayFinding !== undefined) return [...findings, delayFinding];
 
   if (step !== undefined) draft.steps.push(step);
@@ -96,9 +102,12 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, step, draft.input) : [])];
 }
 
-function addonDelayFinding(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {
-  if (name === 'kube-vip') return kubeVipDelayFinding(draft);
-  return name === 'cni' && installed !== undefined ? cniDelayFinding(draft) : undefined;
+function addonDelayFinding(draft: Draft, { args }: InstallStep, { installed }: AddonState): Finding | undefined {
+  if (args.addon === 'kube-vip') return kubeVipDelayFinding(draft);
+  if (installed === undefined) return undefined;
+  if (args.addon === VOLUME_BACKUP.name && args.isApplied !== true) return backupDelayFinding(draft);
+
+  return args.addon === 'cni' ? cniDelayFinding(draft) : undefined;
 }
 
 function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: AddonState): WantedAddon {

@@ -94,6 +94,11 @@ export const REBUILD_RULES = {
     'The run erases local-path PVCs, and backs them up once more after their pods have stopped.',
     '`apply` and `rebuild` restore them. After another command, run `ichor restore --volumes all`.',
   ],
+  'volume-backup-held': [
+    'notice',
+    'The cluster file lacks a node, so updating `volume-backup` would stop that node’s backups.',
+    'Add the node to the file, or remove it from the cluster.',
+  ],
   'volume-backups-move': [
     'warning',
     'The backups of the PVCs go to another bucket, directory or S3 endpoint, and the earlier ones stay behind.',

@@ -68,6 +68,29 @@ test.each([
   expect(rules(findings).includes('error feature-install')).toBe(isError);
 });
 
+test('a node that is missing from the file keeps its backup job', async () => {
+  const { world } = await withNotes();
+  const outdated = await operatorWorld(fileWithBackups('', FILE.replace(/^ {2}w-1:.*\n/m, '')), { inside: world });
+
+  const { plan, exit } = await outdated.apply();
+
+  expect(plan?.findings.map(({ rule }) => rule)).toEqual(
+    expect.arrayContaining(['node-unnamed', 'volume-backup-held']),
+  );
+  expect(exit).not.toBe(0);
+  expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test('a mistyped MAC of the only control plane plans no add-on, which could only wait', async () => {
+  const mistyped = fileWithBackups().replace('00:23:24:00:00:11', '00:23:24:00:00:99');
+  const world = await operatorWorld(mistyped, { inside: await backedUpWorld() });
+
+  const { plan, exit } = await world.apply();
+
+  expect(plan?.findings.map(({ rule }) => rule)).toContain('identity-mismatch');
+  expect([exit, plan?.steps]).toEqual([4, []]);
+});
+
 describe('the password', () => {
   test('is created only by hand, and an unattended run names that command', async () => {
     const first = await backedUpWorld(FILE);
