@@ -45,8 +45,11 @@ export async function withDataVolume(entry: NewNode, addition: Addition): Promis
   const target = machine && config && resolveInstallTarget(config.install, machine.disks);
   const disk = target?.kind === 'found' ? target.disk : undefined;
   const inherited = dataVolumeOf(spec);
-  if (inherited !== undefined)
-    return { entry, note: disk && isOnInstallDisk(inherited) ? installDiskNote(disk) : undefined };
+  if (inherited !== undefined) {
+    if (disk === undefined || !isOnInstallDisk(inherited)) return { entry };
+
+    return { entry, note: neededBytes(spec) <= disk.sizeBytes ? installDiskNote(disk) : noRoomNote(entry.name, disk) };
+  }
 
   const canChoose = disk !== undefined && machine?.systemDisk === undefined && spec.classes.length === 0;
   const chosen = canChoose
@@ -134,6 +137,10 @@ function inClass(entry: NewNode, name: string, own: Fields = {}): NewNode {
 
 function installDiskNote({ devPath }: ObservedDisk): string {
   return `The data volume shares the install disk, ${devPath}, with Talos.`;
+}
+
+function noRoomNote(node: string, { devPath }: ObservedDisk): string {
+  return `The volumes that ${node} inherits do not fit on ${devPath}. Before you run \`ichor apply\`, give the node a smaller \`volumes.EPHEMERAL.maxSize\` or another class.`;
 }
 
 function missingVolumeNote(node: string): string {

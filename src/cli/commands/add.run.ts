@@ -5,12 +5,14 @@ import type { Timeline } from '../../netboot/boot/timeline.ts';
 import { parseMac } from '../../netboot/mac.ts';
 import { loadConfigured } from '../../render/configured.ts';
 import { addNode, type NewNode } from '../../spec/edit-nodes.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import type { IchorContext } from '../context.ts';
+import { nameProblem } from '../onboarding/review-node.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openEnvironment } from '../world.ts';
@@ -18,18 +20,17 @@ import { listNewMachines, nodeFromMachine, withAnnouncedVolume } from './add-dis
 import type { AddFlags } from './add.ts';
 import { shellWord } from '../../base/shell-word.ts';
 
-export async function runAdd(this: IchorContext, flags: AddFlags, name?: string): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
+export async function runAdd(this: IchorContext, given: AddFlags, name?: string): Promise<void> {
+  const cluster = await requireCluster(this, given.file);
+  if (name !== undefined) assertFreeName(cluster, name);
+
+  const flags = name === undefined ? given : await withDefaultRole(this, cluster, name, given);
   const isScanRequested = flags.discover || flags.subnet !== undefined;
   const needsMachines = isScanRequested || name === undefined || flags.mac === undefined;
   const context = needsMachines ? { ...this, environment: openEnvironment(this, flags) } : this;
   const waiting = needsMachines && !isScanRequested ? await waitingMachines(context, cluster, flags) : [];
   if (name === undefined)
     return isScanRequested ? listNewMachines(context, cluster, flags) : list(this, flags, waiting);
-  if (cluster.nodes.some((node) => node.name === name))
-    throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
-      hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. To add a node, choose a different name.`,
-    });
 
   const mac = chooseMac(flags, waiting);
   const node =
@@ -48,6 +49,39 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
 
   say(this, `Wrote ${cluster.file}.`);
   say(this, `Next: ichor apply${flags.file === undefined ? '' : ` -f ${shellWord(flags.file)}`}`);
+}
+
+function assertFreeName(cluster: Cluster, name: string): void {
+  const problem = nameProblem(name);
+  if (problem !== undefined)
+    throw new IchorError('invalid-input', `${JSON.stringify(name)} is not a valid node name`, { hint: problem });
+
+  if (cluster.nodes.some((node) => node.name === name))
+    throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
+      hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. To add a node, choose a different name.`,
+    });
+}
+
+/** A node is a worker unless a flag or its class gives it a role. The classes that `ichor init` writes give none. */
+async function withDefaultRole(
+  context: IchorContext,
+  cluster: Cluster,
+  name: string,
+  flags: AddFlags,
+): Promise<AddFlags> {
+  if (flags.class === undefined || flags.role !== undefined) return flags;
+
+  const before = readTextFile(resolve(context.cwd, cluster.file), cluster.file);
+  const findings = await findingsWith(context, cluster, addNode(before, { name, fields: { class: flags.class } }));
+
+  return findings.some(({ rule }) => rule === 'missing-role') ? { ...flags, role: 'worker' } : flags;
+}
+
+/** The findings of the cluster file if it had this text. */
+async function findingsWith({ cwd }: IchorContext, { file }: Cluster, text: string): Promise<readonly Finding[]> {
+  const readFile = (path: string): string => (path === file ? text : readTextFile(resolve(cwd, path), path));
+
+  return (await loadConfigured({ path: file, readFile })).findings;
 }
 
 function addedLines(before: string, after: string): string {
@@ -124,13 +158,10 @@ function parseDiskFlag(text: string): string | Readonly<Record<string, string>> 
 /** Throws if the edited cluster file would have an error. */
 async function validateEditedFiles(
   context: IchorContext,
-  { file }: Cluster,
+  cluster: Cluster,
   { node, after }: { readonly node: NewNode; readonly after: string },
 ): Promise<void> {
-  const { findings } = await loadConfigured({
-    path: file,
-    readFile: (path) => (path === file ? after : readTextFile(resolve(context.cwd, path), path)),
-  });
+  const findings = await findingsWith(context, cluster, after);
   const wrong = findings.find(({ severity }) => severity === 'error');
   if (wrong === undefined) return;
 
@@ -138,6 +169,6 @@ async function validateEditedFiles(
   throw new IchorError('invalid-input', `${node.name} cannot be added with these settings: ${wrong.message}`, {
     hint: isDisk
       ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that sets the disk. --discover reads the disks of a machine in maintenance mode.'
-      : 'Nothing was written.',
+      : `Nothing was written. ${wrong.hint ?? 'Correct the flags, and run the command again.'}`,
   });
 }

@@ -89,6 +89,6 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
     BRIEFS.add,
     'Without NAME, Ichor lists the unknown machines that have contacted `ichor serve netboot` on this computer.',
     'With NAME, Ichor adds the machine to `nodes` and leaves the rest of the file unchanged. The boot server then lets the machine boot.',
-    'With --discover, or if no machine is waiting at the boot server, Ichor scans for a machine in maintenance mode and proposes its address, disk and hardware.',
+    'With --discover, Ichor scans for a machine in maintenance mode and proposes its address, disk and hardware. It also does so if you omit --mac and no machine is waiting at the boot server.',
   ),
 });

@@ -52,6 +52,23 @@ test.for([
   await ichor('check --live');
 });
 
+test.for([
+  [256, 'shares the install disk, /dev/sda'],
+  [64, 'do not fit on /dev/sda'],
+] as const)(
+  'with --class, a machine with %d GiB becomes a worker, and the user learns whether it fits',
+  async ([gib, note]) => {
+    const { ichor, file, boot } = await site(machine(51, { disks: [disk('sda', 256)] }));
+    await ichor(INIT, 0, choosing());
+    await boot(machine(52, { disks: [disk('sda', gib)] }));
+
+    expect(await ichor('add W_1 --yes', 1)).toContain('"W_1" is not a valid node name');
+    expect(await ichor('add w-1 --yes --class data-volume')).toContain(note);
+
+    expect(file().nodes['w-1']).toMatchObject({ class: 'data-volume', role: 'worker' });
+  },
+);
+
 test('a class that was edited to select another disk is not used', async () => {
   const { ichor, file, boot, folder, read } = await site(machine(51, { disks: [disk('sda', 256)] }));
   await ichor(INIT, 0, choosing());
