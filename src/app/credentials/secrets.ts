@@ -132,7 +132,7 @@ export async function openOrDraftBundle(
     identities: identitiesOf(host, cluster),
     content: { kind: 'new', talos: oldestTalosOf(cluster) },
     protection,
-  });
+  }).catch((reason: unknown) => Promise.reject(withLostBundleHint(reason, cluster)));
 
   return {
     bundle: draft.bundle,
@@ -145,6 +145,14 @@ export async function openOrDraftBundle(
       await reportAccess(host, cluster.secrets);
     },
   };
+}
+
+/** No machine has been contacted yet, so the cluster may well exist, and its owner must not be sent to create new secrets. */
+function withLostBundleHint(reason: unknown, { secrets }: Cluster): unknown {
+  if (!(reason instanceof IchorError)) return reason;
+
+  const lost = `${secrets} does not exist. If the cluster is already running, get that file from Git or a backup instead.`;
+  return new IchorError(reason.code, reason.message, { hint: `${lost}\n${reason.hint ?? ''}`.trim(), cause: reason });
 }
 
 /** Issues an admin's certificates, except for an API for which credentials are `given`. */

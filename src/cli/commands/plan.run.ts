@@ -157,7 +157,7 @@ function planWithoutSecrets(cluster: Cluster): IchorError {
 }
 
 function temporarySecretsText(cluster: Cluster): string {
-  return `${cluster.secrets} does not exist yet, so this plan uses temporary secrets. Machines that already run a config are treated as members of another cluster.`;
+  return `${cluster.secrets} does not exist yet, so this plan uses temporary secrets. If the cluster is already running, get that file from Git or a backup. Without it, the nodes look like members of another cluster.`;
 }
 
 /** Machines that a person must boot. Excludes the VMs that Ichor creates, since it starts those itself. */

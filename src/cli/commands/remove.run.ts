@@ -33,10 +33,7 @@ async function removeFromFile(
   const where = cluster.originOf(['nodes', node])?.where;
   const place = where === undefined ? cluster.file : `${where.file}:${where.line}`;
   if (!edit) {
-    say(
-      context,
-      `Now delete \`nodes.${node}\` (${place}), or \`ichor apply\` tries to add the node again. --edit deletes the entry for you.`,
-    );
+    say(context, `Now delete ${node} from the cluster file (${place}). Otherwise \`ichor apply\` will add it again.`);
     return;
   }
 

@@ -33,7 +33,7 @@ export const rotateCommand = buildCommand<
       parameters: [
         {
           brief: CHOICES.join(', '),
-          placeholder: 'what',
+          placeholder: 'SECRET',
           parse: buildChoiceParser(CHOICES),
           proposeCompletions: (begun) => CHOICES.filter((choice) => choice.startsWith(begun)),
         },

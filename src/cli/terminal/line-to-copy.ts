@@ -12,6 +12,9 @@ import { isRisk } from '../../app/views/plan-risks.ts';
 export function renderSuggestedCommand(words: readonly string[], plan: Plan): string | undefined {
   if (plan.steps.length === 0 || errorsOf(plan).length > 0) return undefined;
 
+  // The plan's note offers a choice, such as suspending a PodDisruptionBudget, and a command without it would be refused.
+  if (plan.findings.some(({ holdsRun }) => holdsRun === true)) return undefined;
+
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);
   const harmful = missing.filter(({ loss }) => plan.findings.some((one) => isRisk(one) && one.message === loss));
   if (harmful.length > 0)

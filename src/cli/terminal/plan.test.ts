@@ -149,6 +149,12 @@ test('a plan that only waits for a node says why it has no duration', () => {
   expect(render({ ...EMPTY, steps: [step] })).toContain('No time estimate, because the run waits for cp-1 to answer.');
 });
 
+test('a dry run suggests no command that a PodDisruptionBudget would stop', () => {
+  const findings = [{ severity: 'warning', rule: 'drain-budget', message: 'no eviction', holdsRun: true }] as const;
+
+  expect(renderSuggestedCommand(['reboot', 'w-1'], { ...EMPTY, steps: [applyStep({})], findings })).toBeUndefined();
+});
+
 test.each(['etcd-no-way-back', 'config-no-way-back'] as const)('a dry run with %s ends with the safe way', (rule) => {
   const loss = 'cp-1 does not start';
   const plan: Plan = {

@@ -228,7 +228,7 @@ export class NodeSessions {
     const listed = unclaimed.map(({ address, identity: { macs } }) => `${address} (MAC ${macs.join(', ')})`);
     return closedConnection({
       ...reached,
-      hint: `A machine in maintenance mode matches no node in the cluster file: ${listed.join('; ')}. Check the identity of this node.`,
+      hint: `Check the machine's power, network cable and console. An unknown machine is waiting in maintenance mode at ${listed.join(', and another at ')}. If that is this node or its replacement, put its MAC address in the node's entry.`,
     });
   }
 
