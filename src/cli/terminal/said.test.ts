@@ -16,6 +16,12 @@ test.each([
     'cp-1 is not Ready (its API is down).',
   ],
   ['a known warning with a new hint', `warning: ${FAULT} [other]; hint: Wait.`, 'cp-1', 'hint: Wait.'],
+  [
+    'a known reason before a new hint',
+    `warning: cp-1 is down: ${FAULT}; hint: Wait.`,
+    'cp-1',
+    'warning: cp-1 is down; hint: Wait.',
+  ],
   ['a short sentence', 'Run `ichor apply`.', 'cp-1', 'Run `ichor apply`.'],
 ])('a screen keeps what is new of %s', (_, text, node, news) => {
   const said = new Said();

@@ -31,7 +31,12 @@ export class Said {
       const sentences = line.split(BREAK);
       const left = sentences.flatMap((sentence) => this.#newPart(sentence, node));
 
-      return left.join() === sentences.join() ? line : left.join(' ').replaceAll(' ; ', '; ').replace(/^; /, '');
+      return left.join() === sentences.join()
+        ? line
+        : left
+            .join(' ')
+            .replaceAll(/\.? ; /g, '; ')
+            .replace(/^; /, '');
     });
 
     const left = lines.filter((line) => line !== '');
