@@ -126,6 +126,11 @@ export function ageText(ms: number): string {
   return counted(minutes, 'minute');
 }
 
+/** Formats an age for a sentence: `less than a minute old`, `9 days old`. */
+export function oldText(ms: number): string {
+  return `${ms < 60_000 ? 'less than a minute' : ageText(ms)} old`;
+}
+
 /** Reads a time as `timeText` prints it, or in ISO 8601. A day or a minute means its end, so that a listed backup is found by its own time. */
 export function parseBackupTime(text: string): number {
   const [, day = '', minute = '23:59', second = ':59', fraction = '.999', zone = 'Z'] =

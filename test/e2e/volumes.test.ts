@@ -137,7 +137,7 @@ describe('volumes of one node, one after another', () => {
       expect([code, stderr]).toEqual([
         4,
         expect.stringMatching(
-          /u-data on cp-1 is not recreated: it needs at least 42\.0 GB.* of contiguous free space without/,
+          /u-data on cp-1 cannot be recreated: it needs at least 42\.0 GB.* of contiguous free space without/,
         ),
       ]);
 

@@ -28,7 +28,7 @@ import { withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { summarizeContents } from '../../images/disks/foreign.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
 import { downSteps, downtimes, isApiOutage, lossText } from './plan-outages.ts';
-import { ageText } from '../../backup/names.ts';
+import { oldText } from '../../backup/names.ts';
 import { laterStages } from './plan-stages.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
@@ -143,7 +143,7 @@ function erasedRows(input: PlanViewInput): readonly Erasure[] {
 }
 
 function backupText(backup: ErasedBackup, { createdAt }: PlanViewInput['plan']): string {
-  if (typeof backup === 'number') return `backup ${ageText(createdAt - backup)} old`;
+  if (typeof backup === 'number') return `backup ${oldText(createdAt - backup)}`;
 
   return { first: 'backed up first', none: 'no known backup', unknown: 'backups not listed' }[backup];
 }

@@ -1,5 +1,5 @@
 /** Formats the line on backups of `status` and the doctor. It says what Ichor knows, since other tools may have backups. */
-import { ageText } from '../../backup/names.ts';
+import { oldText } from '../../backup/names.ts';
 import { counted, plural } from '../../base/plural.ts';
 import { NO_BACKUP_RULE, type BackupSummary } from '../../health/gather/protection.ts';
 import type { Colours } from './colours.ts';
@@ -49,7 +49,7 @@ function etcdSentence({ etcd }: BackupSummary, now: number): string {
   if (etcd === 'unread') return 'The etcd backups cannot be listed.';
   if (etcd === 'none') return 'No backup found for etcd.';
 
-  return `The last etcd backup is ${now - etcd < 60_000 ? 'less than a minute' : ageText(now - etcd)} old.`;
+  return `The last etcd backup is ${oldText(now - etcd)}.`;
 }
 
 /** Undefined if the cluster has no node-local PVC. */

@@ -70,9 +70,9 @@ const request = (conditions: readonly object[]): LiveObject => ({
 test.each([
   [storage, [], 'skipped', 'no StorageClass'],
   [storage, [storageClass('fast'), claim('Bound')], 'succeeded', 'fast; 1 bound PVC'],
-  [storage, [storageClass('fast'), claim('Pending')], 'waiting', '1 of 1 PVCs have no volume: x/data'],
+  [storage, [storageClass('fast'), claim('Pending')], 'waiting', 'the PVC x/data is not bound'],
   [storage, [LATE, claim('Pending')], 'succeeded', 'fast; 0 bound PVCs'],
-  [storage, [LATE, usedClaim()], 'waiting', '1 of 1 PVCs have no volume: x/data'],
+  [storage, [LATE, usedClaim()], 'waiting', 'the PVC x/data is not bound'],
   [storage, [storageClass('fast'), storageClass('slow')], 'waiting', 'fast and slow are both the default'],
   [ingress, [], 'skipped', 'no LoadBalancer'],
   [ingress, [service('10.0.4.9', '10.0.4.9')], 'succeeded', '1 of 1'],

@@ -36,10 +36,11 @@ export const storage: HealthCheck = {
         ...unbound.map((claim) => `PersistentVolumeClaim ${namespacedName(claim)} is not bound`),
       ];
       const [first] = unbound;
+      const notBound = unbound.length === 1 ? '1 PVC is not bound' : `${unbound.length} PVCs are not bound`;
       const classless = unbound.flatMap((claim) => whyNoClass(claim, classes, defaults) ?? []);
       if (classless[0] !== undefined)
         return {
-          ...waiting(`${unbound.length} of ${claims.length} PVCs have no volume: ${classless[0]}`, evidence),
+          ...waiting(`${notBound}: ${classless[0]}`, evidence),
           hint:
             classes.length === 0
               ? NO_CLASS_HINT
@@ -48,7 +49,7 @@ export const storage: HealthCheck = {
 
       if (first !== undefined)
         return waiting(
-          `${unbound.length} of ${claims.length} PVCs have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
+          `${unbound.length === 1 ? `the PVC ${namespacedName(first)} is not bound` : `${notBound}, including ${namespacedName(first)}`} (\`kubectl describe pvc -A\` shows why)`,
           evidence,
         );
 

@@ -79,7 +79,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
   return [
     {
       ...byRule('install-disk-tight'),
-      message: `${diskWithSize(disk)} may be too small for a storage node. Unused images are not deleted until DiskPressure begins, and Longhorn then stops using the node’s disks`,
+      message: `${diskWithSize(disk)} may be too small for both images and a user volume. The kubelet does not delete unused images until DiskPressure begins. DiskPressure can evict pods, and stops Longhorn (if you use it) from using the node’s disks`,
       hint: `Use a disk of ${sizeText(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
     },
   ];

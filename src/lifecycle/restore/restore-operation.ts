@@ -8,7 +8,7 @@ import {
   type StoredDatabase,
   type WholeDatabase,
 } from '../../backup/database-file.ts';
-import { ageText, timeText } from '../../backup/names.ts';
+import { oldText, timeText } from '../../backup/names.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
@@ -245,7 +245,7 @@ function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
 }
 
 function lossText({ now, cluster, observation, rendered }: PlanInput, database: WholeDatabase): string {
-  const age = database.takenAt === undefined ? 'exact age unknown' : `${ageText(now - database.takenAt)} old`;
+  const age = database.takenAt === undefined ? 'exact age unknown' : oldText(now - database.takenAt);
   return [
     `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
     'Later changes to Kubernetes objects will be lost. Deleted objects will reappear, and Jobs may run again.',

@@ -189,6 +189,6 @@ function keptVolumes({ inventory }: Draft, node: NodeSpec, { wholeDisk }: Teardo
   );
   if (ids.length === 0) return [];
 
-  const message = `${node.name} keeps the data of its volumes ${ids.join(', ')}`;
+  const message = `the data in the ${ids.length === 1 ? 'volume' : 'volumes'} ${ids.join(', ')} stays on ${node.name}`;
   return [{ ...byRule('volumes-stay'), message, node: node.name }];
 }

@@ -97,7 +97,7 @@ function selectClaims(entries: readonly string[], known: readonly string[]): rea
     hint:
       known.length === 0
         ? '`ichor backup --volumes` takes the first backups now.'
-        : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}. With --history, one PVC takes the backup of another.`,
+        : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}. To restore a single PVC from another PVC's backup, add --history ID.`,
   });
 }
 
@@ -113,7 +113,7 @@ async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: A
     return {
       kind: 'unusable',
       why: `its directory is on ${claim.host}, which is not Ready`,
-      hint: `If that node is gone for good, run \`ichor remove ${node}\`, and then this again.`,
+      hint: `If that node is gone for good, run \`ichor remove ${node}\`. Then run this command again.`,
     };
 
   // An excluded PVC may have backups from before.
@@ -135,7 +135,7 @@ async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access
     return {
       kind: 'unusable',
       why: `its directory is on ${host}, which is not in the cluster file`,
-      hint: `If that node is gone for good, run \`kubectl delete node ${host}\`, and then this again.`,
+      hint: `If that node is gone for good, run \`kubectl delete node ${host}\`. Then run this command again.`,
     };
 
   const object = await serverOf(access).get(claimAddress(claim), { signal });

@@ -169,7 +169,7 @@ function whyOnlyByHand(
 
   const reasons = need.change?.kind === 'destroys' ? need.change.reasons.join('; ') : '';
   if (ownerOf(work, talos).isAlone === true)
-    return `${reasons}, but ${work.node.name} is the only control plane, so no other node has a copy of etcd`;
+    return `${work.node.name} is the only control plane, so no other node has a copy of etcd. The volume needs recreating because ${reasons}`;
 
   const { cluster, observation } = work.draft.input;
   return whyClusterNotReady(cluster, observation)?.why;

@@ -51,7 +51,7 @@ export const restoreLeast: Scenario = {
     expect(plan.text).not.toContain('/var/lib/db');
 
     const named = await lab.ichor(`restore ${location} --dry-run --confirm erase:cp-1`, 2);
-    expect(named.text).toContain('/var/lib/db (of kube-system/db)');
+    expect(named.text).toContain('/var/lib/db (used by kube-system/db)');
     await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-2`);
 
     await expectRestored(lab);
@@ -73,7 +73,7 @@ export const restoreMajority: Scenario = {
     await lab.wait(15_000);
 
     const { text } = await lab.ichor(`restore ${location} --yes --confirm erase:cp-2,forget:cp-1,forget:cp-3`);
-    expect(text).toContain('/var/lib/db (of kube-system/db)');
+    expect(text).toContain('/var/lib/db (used by kube-system/db)');
     expect(text).toContain('kube-system/pinned at /opt/pinned');
     expect(text).toMatch(/condition: kube-proxy .* succeeded/);
 

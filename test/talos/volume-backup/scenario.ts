@@ -121,7 +121,7 @@ async function wipedNode(lab: Lab): Promise<void> {
   const sums = await page(lab, 'sums');
 
   const { text } = await lab.ichor(WIPE);
-  expect(text).toMatch(/default\/notes \(\d+ minutes? old\)/);
+  expect(text).toMatch(/default\/notes \(last backup (\d+|less than a) minutes? old\)/);
 
   // The kubelet makes the folder anew for root, so the application cannot start before the restore.
   await followPrintedCommand(lab, (await lab.start('status').ended).text, sums);

@@ -24,7 +24,7 @@ export const podsOnDeadNode = defineRule({
       node: nodeNamed(evidence, node),
       evidence: pods.map(({ name }) => `pod ${name}`),
       summary: (nodes) =>
-        `StatefulSet pods and pods with volumes are stuck on ${nodes}: ${withMore(pods[0].name, pods.length)}`,
+        `Pods are stuck on ${nodes}, so their replacements cannot start: ${withMore(pods[0].name, pods.length)}`,
       remedy: remedyFor(node),
     })),
 });

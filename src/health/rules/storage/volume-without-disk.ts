@@ -1,4 +1,4 @@
-import { ageText } from '../../../backup/names.ts';
+import { oldText } from '../../../backup/names.ts';
 import { withMore } from '../../combined-verdict.ts';
 import type { NodeEvidence } from '../../evidence.ts';
 import { defineRule, type Detection } from '../../rule.ts';
@@ -42,7 +42,7 @@ function withClaims(found: Detection, { volumeBackups, at }: With<'volumeBackups
 
   const texts = claims.map(
     ({ claim, backedUpAt }) =>
-      `${claim} (${backedUpAt === undefined ? 'no backup' : `last backup ${ageText(at - backedUpAt)} old`})`,
+      `${claim} (${backedUpAt === undefined ? 'no backup' : `last backup ${oldText(at - backedUpAt)}`})`,
   );
   const names = withMore(texts.slice(0, 3).join(', '), Math.max(texts.length - 2, 1));
   const restores = claims.some(({ backedUpAt }) => backedUpAt !== undefined)

@@ -1,4 +1,4 @@
-import { ageText, timeText } from '../../../backup/names.ts';
+import { oldText, timeText } from '../../../backup/names.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { ClaimEvidence, JobEvidence } from '../../gather/volume-backups.ts';
 import { conditional } from '../../remedy.ts';
@@ -52,7 +52,7 @@ function lapseOf(
   return [
     backedUpAt === undefined
       ? `${claim} has no backup.`
-      : `The last backup of ${claim} is ${ageText(now - backedUpAt)} old.`,
+      : `The last backup of ${claim} is ${oldText(now - backedUpAt)}.`,
   ];
 }
 

@@ -1,4 +1,4 @@
-import { ageText } from '../../../backup/names.ts';
+import { oldText } from '../../../backup/names.ts';
 import { conditional } from '../../remedy.ts';
 import { defineRule } from '../../rule.ts';
 import type { With } from '../../needs.ts';
@@ -48,5 +48,5 @@ function backupText(claim: string, { volumeBackups, at }: With<'volumeBackups'>)
   if (volumeBackups.whyUnread !== undefined) return 'backups not listed';
 
   const time = volumeBackups.claims.find((known) => known.claim === claim)?.backedUpAt;
-  return time === undefined ? 'no known backup' : `backup ${ageText(at - time)} old`;
+  return time === undefined ? 'no known backup' : `backup ${oldText(at - time)}`;
 }

@@ -1,5 +1,5 @@
 /** Says how old the backup of each local-path PVC is that a plan erases, and makes the run save them once more. */
-import { ageText } from '../../../backup/names.ts';
+import { oldText } from '../../../backup/names.ts';
 import { historiesOf, parseHistoryMark, presentBackup } from '../../../backup/volumes/histories.ts';
 import { WrongPasswordError, type VolumeBackup } from '../../../backup/volumes/port.ts';
 import { messageOf } from '../../../base/errors.ts';
@@ -226,7 +226,7 @@ function findingOf(loss: DatedLoss, backups: Fact<readonly VolumeBackup[]>, inpu
     ([claim, time]) =>
       `${claim} (${backupAge(time, input.now)}${covered.includes(claim) ? '' : ', and volume-backup leaves it out'})`,
   );
-  const message = `${node}: the last backups of the erased PVCs: ${ages.join('; ')}`;
+  const message = `${node}: this run ${isWipe(loss.step) ? 'erases' : 'abandons'} the data of ${ages.join('; ')}`;
 
   const hints = [
     backups.kind === 'unread' && `The backups cannot be listed: ${backups.why}.`,
@@ -254,7 +254,8 @@ function backupTime(backups: readonly VolumeBackup[], claim: string, folder: Cla
 }
 
 function backupAge(time: ErasedBackup, now: number): string {
-  return typeof time === 'number' ? `${ageText(now - time)} old` : time;
+  if (typeof time === 'number') return `last backup ${oldText(now - time)}`;
+  return time === 'none' ? 'no backup' : 'last backup unknown';
 }
 
 /** Without Kubernetes, the backups themselves say which PVCs a node had. */
@@ -273,7 +274,10 @@ function findingsWithoutApi(
 
     return {
       ...byRule('volumes-not-backed-up'),
-      message: `${node}: the last backups of its PVCs: ${ages.join('; ') || 'none were found'}`,
+      message:
+        ages.length === 0
+          ? `${node}: Ichor found no backup of its PVCs`
+          : `${node}: this run may erase the data of ${ages.join('; ')}`,
       hint: 'Ichor takes no new backup, because the Kubernetes API is unreachable.',
       node,
     };

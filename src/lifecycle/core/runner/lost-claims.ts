@@ -63,7 +63,7 @@ function deletedNodeClaimFindings(
 
   return [
     ...warn(
-      'these volumes are on the machine that is removed',
+      'the data of these PVCs is on the machine being removed',
       describeClaims(claimsOn(node, load), load),
       `Pods that use these volumes will wait for the removed machine. Restore the data, or delete the PVCs.${copy}`,
     ),
@@ -283,7 +283,7 @@ function replicaPlaceFindings(
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
 function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const users = hostPathUsers(nodeObjectName(name, observation), load, has);
-  const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
+  const named = [...users].map(([path, pods]) => `${path} (used by ${[...pods].join(', ')})`);
 
   return volumeWarningFactory(name, name)(
     `the data in these directories ${fate}`,
@@ -373,6 +373,6 @@ function describeClaims(claims: readonly string[], { pods, claimPaths }: Cluster
     const users = pods.filter((pod) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)).map(podName);
     const path = claimPaths?.get(claim);
     const place = path === undefined ? claim : `${claim} at ${path}`;
-    return users.length === 0 ? place : `${place} (of ${users.join(', ')})`;
+    return users.length === 0 ? place : `${place} (used by ${users.join(', ')})`;
   });
 }

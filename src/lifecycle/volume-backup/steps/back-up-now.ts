@@ -20,7 +20,9 @@ export const backUpNow = defineStep<NodeStep<{ isAwaited: boolean }>>({
   traits: () => ({ isRoutine: true }),
   describe: ({ node, args }) => `${args.isAwaited ? 'back up' : 'start the first backup of'} the PVCs on ${node}`,
   judge: (step, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done(`the backup has ${step.args.isAwaited ? 'succeeded' : 'started'}`) : due(step.waitingFor),
+    accepted > 0
+      ? done(step.args.isAwaited ? 'backed up its PVCs' : 'started the first backup of its PVCs')
+      : due(step.waitingFor),
   action: {
     async run({ node, args }, context) {
       const isReady = registeredNode(node, context.observation)?.ready !== false;

@@ -41,7 +41,7 @@ export const replaceClaim = defineStep<ReplaceStep>({
   ...ACTS_ONCE,
   kind: 'replace-claim',
   deadlineMs: 5 * 60_000,
-  describe: ({ args }) => `replace the PVC ${args.claim}, whose node has left`,
+  describe: ({ args }) => `recreate the PVC ${args.claim}, because its node is no longer in the cluster`,
   action: {
     async run({ args }, context) {
       const server = serverOf(context);

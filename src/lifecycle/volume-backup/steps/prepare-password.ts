@@ -55,7 +55,7 @@ async function checkPassword(
   { signal }: StepContext,
 ): Promise<string> {
   const password = await backups.password();
-  if (password === live) return 'the cluster has the same password';
+  if (password === live) return `the backup password in ${backups.passwordFile} matches the cluster's`;
 
   await backups.list(signal).catch((reason: unknown) => {
     // Without a password in the cluster nothing can be lost, and the feature's test judges the store from there.
@@ -79,7 +79,7 @@ async function storePassword(backups: VolumeBackups, live: string | undefined, c
   await backups.storePassword(live);
 
   const safeguard = `Commit ${passwordFile} and run \`ichor backup\`. You cannot restore a volume without this password.`;
-  context.noteSaved?.({ what: 'password of the volume backups', path: passwordFile, safeguard });
+  context.noteSaved?.({ what: 'volume backup password', path: passwordFile, safeguard });
 
   // A screen gives the instruction at the end of the run. JSON and the journal have it from this event.
   if (live === undefined) context.report(safeguard, 'detail');

@@ -20,7 +20,7 @@ export const holdWorkloads = defineStep<ClusterStep<{ workloads: Texts }>>({
       const { signal, holder = 'ichor' } = context;
       await stopWorkloads(serverOf(context), { by: holder, titles: args.workloads, nodes: [] }, { signal });
 
-      return { kind: 'accepted', evidence: `${args.workloads.join(', ')} will wait for the restore` };
+      return { kind: 'accepted', evidence: `stopped ${args.workloads.join(', ')} until the restore` };
     },
   },
 });

@@ -137,7 +137,7 @@ const MAKE_ROOM =
 /** Why the step is blocked, with the manual commands as the hint. */
 function obstacles({ node, args: { volume, blockedBy, lacksRoom, procedure } }: RemakeStep): readonly Obstacle[] {
   if (blockedBy === undefined) return [];
-  const message = `${volume} on ${node} is not recreated: ${blockedBy}`;
+  const message = `${volume} on ${node} cannot be recreated: ${blockedBy}`;
   if (lacksRoom === true) return [{ message, hint: MAKE_ROOM }];
 
   return [{ message, hint: procedure.length > 0 ? procedureText(procedure) : undefined }];

@@ -49,11 +49,11 @@ test.each([
   expect(await losses(world, operation)).toMatchObject([
     {
       message:
-        'cp-1: the data in these directories is wiped: /var/lib/db (of kube-system/db); /var/loose (of kube-system/db)',
+        'cp-1: the data in these directories is wiped: /var/lib/db (used by kube-system/db); /var/loose (used by kube-system/db)',
       hint: expect.stringContaining('ichor talosctl cp-1 -- copy /var/lib/db - > cp-1-var-lib-db.tar.gz'),
     },
     {
-      message: 'cp-1: the data of these PVCs is wiped: kube-system/pinned at /opt/pinned (of kube-system/db)',
+      message: 'cp-1: the data of these PVCs is wiped: kube-system/pinned at /opt/pinned (used by kube-system/db)',
       hint: expect.stringMatching(/first-volume\.md shows how to put it back[^]*copy \/opt\/pinned -/),
     },
   ]);

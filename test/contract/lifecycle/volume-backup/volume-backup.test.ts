@@ -222,7 +222,9 @@ describe('a run that erases a PVC', () => {
     const { plan } = await world.using((opened) => opened.preview(erase(), signal));
     const result = await run(world, erase());
 
-    expect(plan.findings.map(({ message }) => message).join()).toContain('default/notes (0 minutes old)');
+    expect(plan.findings.map(({ message }) => message).join()).toContain(
+      'default/notes (last backup less than a minute old)',
+    );
     expect(result.exit, result.message).toBe(0);
     expect(JSON.stringify(result.causes)).toContain('ichor restore --volumes all');
 
@@ -292,7 +294,7 @@ describe('a run that erases a PVC', () => {
     expect(plan.findings).toContainEqual(
       expect.objectContaining({
         rule: 'volumes-not-backed-up',
-        message: expect.stringMatching(/notes \(\d+ minutes? old/),
+        message: expect.stringMatching(/notes \(last backup (\d+|less than a) minutes? old/),
       }),
     );
   });

@@ -30,7 +30,8 @@ test('the only control plane gets an encrypted EPHEMERAL by the commands of the 
 
   const refusal = await ichor('plan', 4);
 
-  expect(refusal).toContain('encryption is being enabled, but cp is the only control plane');
+  expect(refusal).toContain('cannot be recreated: cp is the only control plane');
+  expect(refusal).toContain('because encryption is being enabled');
   expect(refusal).toContain('Run `ichor backup`, then `ichor reset cp --no-graceful`, then `ichor restore FILE`.');
 
   const [, backup] = /Saved (\S+)/.exec(await ichor('backup')) ?? [];
