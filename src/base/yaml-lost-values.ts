@@ -13,15 +13,15 @@ const KEY_WITHOUT_VALUE = {
   hint: 'Write a space after the colon, and put a value that has a comma in quotes. An empty value is `KEY: {}`, and `KEY: null` removes a key.',
 };
 const ANCHOR_WITHOUT_VALUE = {
-  message: 'this value is empty, since YAML takes a word that begins with `&` for an anchor',
+  message: 'this value is empty, because YAML treats a word that starts with `&` as an anchor',
   hint: QUOTES_HINT,
 };
 const ANCHOR_IN_SECRET = {
-  message: 'this secret would lose its first word, since YAML takes a word that begins with `&` for an anchor',
+  message: 'this secret would lose its first word, because YAML treats a word that starts with `&` as an anchor',
   hint: 'Put the whole value in quotes. If it is an anchor, remove it, since no alias uses it.',
 };
 const COMMENT_AS_VALUE = {
-  message: 'this value is empty, since YAML takes a word that begins with `#` for a comment',
+  message: 'this value is empty, because YAML treats a word that starts with `#` as a comment',
   hint: 'Put the value in quotes. If it is a comment, write a space after the `#`.',
 };
 

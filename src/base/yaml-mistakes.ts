@@ -17,7 +17,7 @@ export interface InvisibleCharacter extends Mistake {
   readonly character: string;
 }
 
-export const QUOTES_HINT = 'If the value is a text that begins with `*`, `&` or `!`, put it in quotes.';
+export const QUOTES_HINT = 'If the value is a string that starts with `*`, `&` or `!`, put it in quotes.';
 
 export function placeOf(text: string, offset: number): Pick<Mistake, 'line' | 'column'> {
   const before = text.slice(0, offset).split('\n');
@@ -48,14 +48,20 @@ export function describeYamlError(
   const message = `not valid YAML: ${causeOf(error)}`;
   if (['BAD_ALIAS', 'TAG_RESOLVE_FAILED'].includes(error.code)) return { ...place, message, hint: QUOTES_HINT };
 
+  const hint = 'Check the indentation and the quotes near that line, and look for an unclosed `{` or `[` above it.';
+
   return (
     explainBrokenYaml(text, place.line) ?? {
       ...place,
-      message,
-      hint: 'Check the indentation and the quotes near that line, and look for an unclosed `{` or `[` above it.',
+      ...(error.code === 'DUPLICATE_KEY' ? DUPLICATE_KEY : { message, hint }),
     }
   );
 }
+
+const DUPLICATE_KEY = {
+  message: 'not valid YAML: the same key appears twice in one mapping',
+  hint: 'Remove one of the two keys, or merge their values. If they belong to separate documents, put `---` between those.',
+};
 
 /** The causes whose wording by the parser quotes the text. */
 const UNQUOTED_CAUSES: Readonly<Record<string, string>> = {

@@ -42,7 +42,7 @@ export function failureTexts(
         return wrongInput({ message: `\`ichor import\` needs the kind of source before ${args.input}`, hint: wayIn });
 
       const here = equivalentCommandHint(args.input, words[0]);
-      if (here !== undefined) return wrongInput({ message: `Ichor has no command ${args.input}`, hint: here });
+      if (here !== undefined) return wrongInput({ message: `Ichor has no command \`${args.input}\``, hint: here });
 
       return wrongInput({
         message: text_en.noCommandRegisteredForInput(args),

@@ -110,7 +110,7 @@ export async function* decryptAgeStream(
         hint: `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with its key.`,
       });
 
-    throw new IchorError('invalid-input', `${file} cannot be decrypted: ${messageOf(cause)}`, {
+    throw new IchorError('invalid-input', `${file} cannot be decrypted (age reports "${messageOf(cause)}")`, {
       cause,
       hint: 'The file is truncated, damaged, or ASCII-armored. Use another copy, or try `age --decrypt`.',
     });

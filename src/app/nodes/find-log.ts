@@ -29,7 +29,7 @@ export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pi
   const running = meant.filter(({ isRunning }) => isRunning);
   const [found, ...others] = running.length > 0 ? running : meant;
   if (found === undefined)
-    throw new IchorError('not-found', `${node} has no log of ${wanted}`, {
+    throw new IchorError('not-found', `${node} has no log named \`${wanted}\``, {
       hint: `\`ichor logs ${node}\` lists the node's logs. A service that never ran has no log.`,
     });
 

@@ -50,7 +50,7 @@ export function proposalText(proposal: ClusterProposal): string {
     ...(classes.length === 0
       ? []
       : [
-          'classes: # what the machines share; a list with `+` adds to the one at the top of the file',
+          'classes: # settings that nodes share. A key that ends in `+` extends the top-level list',
           ...classes.flatMap(nodeBlock).map((line) => `  ${line}`),
           '',
         ]),

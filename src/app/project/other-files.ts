@@ -80,7 +80,7 @@ export function missingFileHint(cwd: string): string {
   if (own !== undefined) return `${own} is a cluster file. Specify it with --file.`;
   const wayIn = wayInFrom(cwd, '.');
   return wayIn === undefined
-    ? 'Create one with `ichor init --discover`, or specify yours with --file.'
+    ? 'Create a cluster file with `ichor init --discover`, or specify yours with --file.'
     : `${wayIn} For a new cluster, run \`ichor init\`.`;
 }
 

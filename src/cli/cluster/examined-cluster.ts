@@ -84,7 +84,7 @@ function nameTalosconfig(context: IchorContext, reason: unknown): never {
   const path = defaultTalosconfig(context);
   const way =
     path === undefined
-      ? 'To examine a running cluster without one, add --talosconfig FILE.'
+      ? 'To examine a running cluster without a cluster file, add --talosconfig FILE.'
       : `Add --talosconfig ${shellWord(path)} to examine the cluster that talosctl uses.`;
   throw new IchorError(reason.code, reason.message, { hint: `${way} ${reason.hint}` });
 }

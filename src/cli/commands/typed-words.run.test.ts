@@ -10,7 +10,7 @@ type Case = readonly [words: readonly string[], code: number, said: readonly str
 const WRONG: readonly Case[] = [
   [['aply'], 1, ['did you mean `apply`', 'ichor help all']],
   [['plan', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files were specified']],
-  [['upgrade'], 1, ['no command upgrade', 'ichor apply']],
+  [['upgrade'], 1, ['no command `upgrade`', 'ichor apply']],
   [['secrets', 'generate', 'a.yaml'], 1, ['Use --to for the output']],
   [['render', 'a.yaml', 'b.yaml'], 1, ['one argument too many']],
   [['check', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files were specified']],

@@ -141,9 +141,9 @@ function invalidNameFinding(
   path: Path,
   issue: Issue & { readonly code: 'invalid_key' },
 ): PlacedFinding {
-  const why = issue.issues[0]?.message ?? 'not a valid name';
+  const why = issue.issues[0]?.message;
   const where = keyWhereAt(context.tree, path);
-  const message = `\`${String(path.at(-1))}\` cannot be a name here: ${why}`;
+  const message = `\`${String(path.at(-1))}\` is not a valid name${why === undefined ? '' : `: ${why}`}`;
 
   return {
     path,
