@@ -321,7 +321,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
     findings.push({
       severity: distance < -1 ? 'error' : 'warning',
       rule: 'talos-downgrade',
-      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to another minor: the older Talos must understand the stored configuration, and etcd can be downgraded by one minor at most`,
+      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to an older minor version. That version must support the node's current config. etcd cannot be downgraded by more than one minor version`,
       source,
     });
   }

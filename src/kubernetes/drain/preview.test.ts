@@ -85,7 +85,7 @@ describe('the effect of a budget on a drain', () => {
         pods: [here, there],
         budgets: [budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 })],
       },
-      ['the PodDisruptionBudget n/pdb never allows evicting n/1: it needs all 2 pods'],
+      ['the PodDisruptionBudget n/pdb never allows evicting n/1: it requires both of its pods to stay available'],
     ],
     [
       '1 of 1, maxUnavailable 1',

@@ -152,7 +152,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
   if (budget.allowed === 0 && budget.desired >= budget.expected)
     return {
       ...blocking(
-        `the PodDisruptionBudget ${name} never allows evicting ${namesOf(covered)}: it needs all ${budget.expected} pods`,
+        `the PodDisruptionBudget ${name} never allows evicting ${namesOf(covered)}: it requires ${allPodsText(budget.expected)} to stay available`,
         `Add a replica or change the PodDisruptionBudget. ${suspend}.`,
       ),
       isFinal: covered.some((pod) => holdsForGood(budget, pod)),
@@ -173,6 +173,11 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
         `the PodDisruptionBudget ${name} allows evicting only ${budget.allowed} of ${namesOf(covered)}, and no other node can run a replacement`,
         `Make room on another node. ${suspend}.`,
       );
+}
+
+function allPodsText(count: number): string {
+  if (count === 1) return 'its only pod';
+  return count === 2 ? 'both of its pods' : `all ${count} of its pods`;
 }
 
 function operatorRemark(

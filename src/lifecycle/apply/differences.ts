@@ -287,7 +287,7 @@ function whyKeptWithoutPrune(difference: ConfigDifference): string | undefined {
     return whySetOnNode('--prune --confirm sync:manifests');
   if (effect === undefined || !SENDABLE_EFFECTS.includes(effect.kind)) return undefined;
   if (isUndecided === true)
-    return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
+    return 'Ichor needs the Kubernetes API to tell whether this setting came from the file, so it stays until the API answers. `ichor apply --prune` removes it anyway';
 
   return isSetOnNode ? whySetOnNode('--prune') : undefined;
 }
@@ -366,7 +366,7 @@ function interruptReason(node: string): PendingReason {
 }
 
 function renameReason(node: string, before: string): PendingReason {
-  return consentReason`its Node is named ${before}. ${confirmFlag([`rename:${node}`])} renames it, with a reboot and a new Node`;
+  return consentReason`Kubernetes knows this node as ${before}. ${confirmFlag([`rename:${node}`])} renames the node, which reboots it and replaces its Node object`;
 }
 
 function whyInert(
@@ -400,4 +400,4 @@ function hasWantedDisk(config: string, { facts }: NodeObservation): boolean {
 }
 
 const WHY_FLANNEL_STAYS =
-  'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI carries all pods of a node: reboot one node once that CNI is ready';
+  'Ichor switches flannel off only when Cilium replaces it (`cni: cilium`), or when another CNI carries all pods of a node. Reboot one node once that CNI is ready';

@@ -68,9 +68,13 @@ function survivorsIn({ nodes }: Observation): readonly string[] {
 function refuseRunningEtcd(observation: Observation): void {
   const { liveEvidence, size } = etcdOf(observation);
   if (liveEvidence === undefined) return;
-  const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
-  throw new IchorError('refused', `${liveEvidence}: ${why}`, {
-    hint: `${NOTHING_CHANGED} Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, \`ichor apply\` brings the others back, and \`ichor restore\` rolls etcd back to a backup.`,
+
+  const message =
+    size > 0
+      ? `${liveEvidence}, so there is nothing to recover`
+      : `${liveEvidence}: a recovery would start a second etcd`;
+  throw new IchorError('refused', message, {
+    hint: `${NOTHING_CHANGED} While etcd has quorum, \`ichor apply\` brings back the other control planes, and \`ichor restore\` rolls etcd back to a backup. If a running control plane is missing from the cluster file, add it or switch it off for good.`,
   });
 }
 

@@ -159,7 +159,7 @@ export function interruptionsOf(changes: readonly SecretChange[], nodes: readonl
   );
   const shared = [...groupBy(effects, ({ effect }) => effect)].map(([effect, alike]) => ({
     effect,
-    titles: alike.length > 2 ? `${alike.length} secrets` : alike.map(({ title }) => title).join(', '),
+    titles: alike.length > 2 ? `${alike.length} of the rotated secrets` : alike.map(({ title }) => title).join(', '),
   }));
 
   return [...groupBy(shared, ({ titles }) => titles)].map(
@@ -171,7 +171,7 @@ function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly st
   const hasOverlap = canHoldOldAndNew({ nodes }, change);
   const pause =
     controlPlanesIn({ nodes }).length === 1
-      ? 'the Kubernetes API pauses while the only control plane restarts it'
+      ? 'the Kubernetes API is unavailable while the only API server restarts'
       : undefined;
 
   return {
@@ -184,7 +184,7 @@ function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly st
     'aggregator-ca': [hasOverlap ? undefined : 'metrics-server and other aggregated APIs may fail briefly', pause],
     'service-account-key': [
       hasOverlap
-        ? 'token Secrets and tokens that were handed out stop working'
+        ? 'token Secrets and manually issued service account tokens stop working'
         : 'all service account tokens stop working at once, and all workloads are restarted',
       pause,
     ],

@@ -115,7 +115,7 @@ function configFindings(
   const instead = `set the older \`talos:\`, and run ${reinstallText(node, { wholeDisk: false })}.`;
   const hint = other.isKnown
     ? `Instead, ${instead}`
-    : `The rollback is safe if the other image is newer than ${minorOf(other.talos)}, as it is after a rollback. Otherwise, ${instead}`;
+    : `The rollback is safe if the node's other image is newer than Talos ${minorOf(other.talos)}, for example when you undo an earlier rollback. If it is not newer, ${instead}`;
   requestConsent(draft, {
     action: 'downgrade',
     subject: `${node}/config`,

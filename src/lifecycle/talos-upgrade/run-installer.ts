@@ -45,7 +45,7 @@ export async function isInstalledForNextBoot(node: OpenNode, image: string): Pro
       'refused',
       `the failed installer of ${last.image} has made that image the default of ${node.name}`,
       {
-        hint: `Another upgrade now would overwrite the running version. Run \`ichor rollback ${shellWord(node.name)}\`, then this again.`,
+        hint: `Another upgrade now would overwrite the running version. Run \`ichor rollback ${shellWord(node.name)}\`. Then run this command again.`,
       },
     );
 

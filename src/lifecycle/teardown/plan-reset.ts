@@ -235,7 +235,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
-    throw new IchorError('refused', `${seen.node} is the only member of etcd, so it cannot leave`, {
+    throw new IchorError('refused', `${seen.node} cannot leave etcd, because it is the only member`, {
       hint: `${NOTHING_CHANGED} ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
 

@@ -78,17 +78,17 @@ export function compareIdentity(node: MachineSpec, machine: MachineIdentity): Id
 
   const { macs, uuid, serial } = node.identity;
   if (uuid !== undefined && machine.uuid !== uuid.toLowerCase())
-    return { kind: 'other', why: `its UUID is ${machine.uuid ?? 'unknown'}, the file says ${uuid}` };
+    return { kind: 'other', why: `its UUID is ${machine.uuid ?? 'unknown'}, while the file says ${uuid}` };
   if (serial !== undefined && machine.serial !== serial)
-    return { kind: 'other', why: `its serial number is ${machine.serial ?? 'unknown'}, the file says ${serial}` };
+    return { kind: 'other', why: `its serial number is ${machine.serial ?? 'unknown'}, while the file says ${serial}` };
 
   const wanted = macs.map((mac) => mac.toLowerCase());
   if (wanted.length > 0 && !wanted.some((mac) => machine.macs.includes(mac))) {
     const has =
       machine.macs.length === 0
         ? 'it has no network card (a container needs `platform: container`)'
-        : `its hardware addresses are ${machine.macs.join(', ')}`;
-    return { kind: 'other', why: `${has}, the file says ${wanted.join(', ')}` };
+        : `its MAC ${machine.macs.length === 1 ? 'address is' : 'addresses are'} ${machine.macs.join(', ')}`;
+    return { kind: 'other', why: `${has}, while the file says ${wanted.join(', ')}` };
   }
 
   const isProven =

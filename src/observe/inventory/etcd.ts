@@ -33,7 +33,7 @@ export function etcdOf(observation: Observation): EtcdInventory {
   });
   const voters = members.filter(({ self }) => !self.learner);
   const liveEvidence =
-    members[0] === undefined ? evidenceOfEtcdElsewhere(observation) : `etcd runs, and ${members[0].node} is a member`;
+    members[0] === undefined ? evidenceOfEtcdElsewhere(observation) : `etcd is running on ${members[0].node}`;
   const holder = nodes.find(hasEtcd)?.node;
   const listOf = (name: string): readonly EtcdMember[] => members.find(({ node }) => node === name)?.members ?? [];
   const isSeen = (member: EtcdMember): boolean =>

@@ -86,6 +86,6 @@ function requireAnswer(binding: Binding): Target {
 
   const why = 'why' in reached ? `: ${reached.why}` : '';
   throw new IchorError('unreachable', `${node} does not answer with its config${why}`, {
-    hint: `${RUN_CHANGED_NOTHING} An earlier one may have switched the node off: \`ichor status\` shows its state.`,
+    hint: `${RUN_CHANGED_NOTHING} An earlier run may have shut the node down. Check its state with \`ichor status\`.`,
   });
 }

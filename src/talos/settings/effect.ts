@@ -72,12 +72,12 @@ export const KUBERNETES: ChangeEffect = { kind: 'kubernetes' };
 export const INSTALLER: ChangeEffect = { kind: 'installer' };
 export const RESET: ChangeEffect = { kind: 'reset' };
 export const VOLUMES: ChangeEffect = { kind: 'volumes' };
-export const NEVER_KEY = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
-export const NEVER_RANGE = never(
-  'pods, Services and cluster DNS keep the ranges and the domain that they were made with',
+export const NEVER_KEY = never(
+  'replacing a cluster key or token takes several stages on all nodes. Use `ichor rotate`',
 );
-export const NEVER_NAME = never('Kubernetes knows the node by its name, and would get a second one');
-export const NEVER_IDENTITY = never('it tells this cluster from others');
+export const NEVER_RANGE = never('existing pods, Services and cluster DNS would keep their old IP ranges and domain');
+export const NEVER_NAME = never('a new node name would register a second Node in Kubernetes');
+export const NEVER_IDENTITY = never('this setting identifies the cluster, and must be the same on all nodes');
 
 export const RESTARTS_API_SERVER = restart('kube-apiserver');
 export const RESTARTS_MANAGER = restart('kube-controller-manager');

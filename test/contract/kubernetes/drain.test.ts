@@ -110,7 +110,7 @@ describe('a worker that is rebooted', () => {
     const { steps, findings } = await previewOn(home, { verb: 'reboot', node: 'w-2' });
 
     expect(steps.map(({ id }) => id)).toContain('restart-node/w-2');
-    expect(findings.find(({ rule }) => rule === 'drain-budget')?.hint).toContain('Otherwise Ichor refuses the run');
+    expect(findings.find(({ rule }) => rule === 'drain-budget')?.hint).toContain('Ichor refuses the run as long as');
     expect(findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
   });
 
@@ -143,7 +143,7 @@ describe('a worker that is rebooted', () => {
       expect.objectContaining({
         severity: 'warning',
         message: expect.stringMatching(
-          /^w-2: the PodDisruptionBudget default\/db never allows evicting default\/db-\S+: it needs all 2 pods$/,
+          /^w-2: the PodDisruptionBudget default\/db never allows evicting default\/db-\S+: it requires both of its pods to stay available$/,
         ),
         hint: expect.stringContaining('--confirm suspend:budget/default/db'),
       }),

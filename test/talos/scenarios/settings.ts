@@ -122,7 +122,7 @@ export const impossibleSettings: Scenario = {
     const base = lab.file;
     const before = await each(lab.nodes, (node) => configOf(lab, node));
     const changes: readonly (readonly [(file: ClusterFile) => unknown, RegExp])[] = [
-      [(file) => (file.network['pods'] = '10.200.0.0/16'), /keep the ranges/],
+      [(file) => (file.network['pods'] = '10.200.0.0/16'), /keep their old IP ranges/],
       [(file) => Object.assign(file.nodes['w-1'] ?? {}, { role: 'controlplane' }), /reset/],
     ];
 

@@ -125,8 +125,7 @@ export const installAddon = defineStep<InstallStep>({
 
     const { title, version, origin } = args;
     const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
-    if (args.isUnseen === true)
-      return { does: [`apply ${title} only if it is missing or differs`], charts, next: nextText(args) };
+    if (args.isUnseen === true) return { does: [`install or update ${title} if needed`], charts, next: nextText(args) };
 
     const text = actionText(args);
     return {
@@ -142,7 +141,7 @@ export const installAddon = defineStep<InstallStep>({
   describe: ({ args }) =>
     args.isApplied === true
       ? `wait until ${args.title} is ready`
-      : `${actionText(args)}${args.isUnseen === true ? ', if the cluster lacks it' : ''}`,
+      : `${actionText(args)}${args.isUnseen === true ? ' if needed' : ''}`,
   obstacles,
   judge,
   whileWaiting: ({ args }, tools, report) => (args.addon === 'gitops' ? refetchWhileWaiting(tools, report) : undefined),

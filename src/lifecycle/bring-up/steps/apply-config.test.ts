@@ -21,7 +21,7 @@ testJudge(applyConfig, {}, [
   ['it fell back once', FELL_BACK, 'pending', 'its config again', { before, accepted: 1 }],
   ['it fell back twice', FELL_BACK, 'failed', 'cannot be installed', { before, accepted: 2 }],
   ['another cluster answers', seen(foreign('cp-1')), 'failed', 'belongs to another cluster'],
-  ['another machine answers', seen(mistaken('cp-1')), 'failed', 'is a different machine'],
+  ['another machine answers', seen(mistaken('cp-1')), 'failed', 'a different machine answers at'],
   ['away', seen(away('cp-1')), 'pending', 'to come back'],
   ['away after the call', seen(away('cp-1')), 'pending', 'to come back', { before, accepted: 1 }],
   ['not looked for', seen(), 'pending', 'not observed yet'],

@@ -107,7 +107,7 @@ export class GivenConsents {
       )
       .map((typed) => ({
         ...byRule('confirm-unknown'),
-        message: `\`--confirm ${typed}\` has no effect: it matches nothing in this cluster`,
+        message: `\`--confirm ${typed}\` has no effect: this plan does not ask for that consent`,
         hint: hasAction(typed)
           ? 'Check the name after the colon.'
           : `Write it as ACTION:SUBJECT. The actions are ${CONSENT_ACTIONS.join(', ')}.`,

@@ -91,8 +91,7 @@ export class RunLease {
         other = { holder: visibleText(attempt.holder), expiresAt: now + attempt.freeInMs };
         answeredAt = now;
       } else if (now - answeredAt >= WRITE_DEADLINE_MS) {
-        if (other === undefined)
-          return { kind: 'unwritable', why: `the Kubernetes API does not accept it (${attempt.why})` };
+        if (other === undefined) return { kind: 'unwritable', why: `Ichor could not acquire it (${attempt.why})` };
         // That holder may have taken the API server down, so silence does not free its Lease.
         throw new BusyError(`${cluster} is locked by ${other.holder}, and the API server has stopped answering`, {
           hint: 'That run may be restarting it. Wait for that run to finish, then try again.',

@@ -157,7 +157,7 @@ function withBudgetsOpen(plan: Plan): Plan {
     return {
       ...open,
       holdsRun: true as const,
-      hint: `${finding.hint} Otherwise Ichor refuses the run.`,
+      hint: `${finding.hint} Ichor refuses the run as long as the PodDisruptionBudget blocks the drain.`,
     };
   });
   return { ...plan, findings };

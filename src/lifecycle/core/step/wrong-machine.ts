@@ -26,7 +26,7 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
       }
     : {
         rule: 'identity-mismatch',
-        message: `${node}: the machine at ${address} is a different machine: ${why}`,
+        message: `${node}: a different machine answers at ${address}: ${why}`,
         hint: `Nothing is sent to this machine. If the node keeps its disk and only gets a new mainboard or card, follow \`ichor runbook ${shellWord(node)}\`. If another machine replaces it, switch the old machine off first and wait a minute. Otherwise correct \`mac\`, \`uuid\` or \`serial\`, or specify the right address with \`--at\`.`,
       };
 }

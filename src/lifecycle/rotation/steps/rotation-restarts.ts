@@ -42,8 +42,8 @@ export const rebootForEtcdCa = defineStep<NodeStep>({
   traits: () => ({ sharesOutage: true, drains: false }),
   describe: ({ node }) => `reboot ${node} with the new etcd CA`,
   outcome: () => ({
-    does: ['reboot together, without a drain'],
-    unavailable: { what: 'etcd and the Kubernetes API', when: 'until most control planes have rebooted' },
+    does: ['reboot without a drain'],
+    unavailable: { what: 'etcd and the Kubernetes API', when: 'until etcd has quorum again' },
   }),
   judge: (step, observation, before) => judgeBoot({ name: step.node, id: 'etcd-ca', observation, before }),
   action: {

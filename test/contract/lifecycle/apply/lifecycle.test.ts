@@ -372,6 +372,6 @@ test("a machine with the node's MAC and another UUID is named with what differs"
   ).plan();
 
   expect(plan.findings.map(({ hint }) => hint).join()).toMatch(
-    /has this node's MAC, but its UUID is .*, the file says 4c4c4544/,
+    /has this node's MAC, but its UUID is .*, while the file says 4c4c4544/,
   );
 });

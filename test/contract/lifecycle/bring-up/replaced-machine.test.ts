@@ -45,7 +45,7 @@ describe('a machine is replaced under the same name', () => {
     expect(errors.map(({ node }) => node)).toEqual(replaced);
 
     for (const { message, hint } of errors) {
-      expect(message).toContain('is a different machine: its hardware addresses are 00:23:24:00:00:1');
+      expect(message).toMatch(/a different machine answers at \S+: its MAC address(?: is|es are) 00:23:24:00:00:1/);
       expect(hint).toContain('switch the old machine off');
     }
 

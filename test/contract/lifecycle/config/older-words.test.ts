@@ -147,7 +147,7 @@ test('defaults that a node lacks are not sent while the record of applied settin
 
   expect(before.plan.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
   expect(plan.steps.filter(({ kind }) => kind === 'change-config' || kind === 'apply-volumes')).toEqual([]);
-  expect(plan.differences.find(({ node }) => node === 'w-1')?.why).toContain('Kubernetes API does not answer');
+  expect(plan.differences.find(({ node }) => node === 'w-1')?.why).toContain('Ichor needs the Kubernetes API to tell');
 });
 
 test('a machine that waits in an older Talos does not hold the later stages of the others', async () => {

@@ -354,7 +354,7 @@ test('a run is killed after it has rebooted a node with another name, and the fi
   expect(both.map(({ name }) => name)).toEqual(['cp-1', 'east', 'w-1']);
   expect(plan).toMatchObject({
     steps: [{ id: 'probe-pods/after' }],
-    differences: [{ node: 'w-1', why: expect.stringContaining('its Node is named east') }],
+    differences: [{ node: 'w-1', why: expect.stringContaining('Kubernetes knows this node as east') }],
     findings: [],
   });
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
