@@ -2,7 +2,8 @@
 import { posix } from 'node:path';
 import { onceFor } from '../../base/once.ts';
 import { HISTORY_MARK, HISTORY_MARKS } from '../../catalog/features/volume-backup-script.ts';
-import type { CallOptions, FileEntry, TalosNodeSession } from '../../talos-api/port.ts';
+import type { FileEntry } from '../../talos-api/port-node.ts';
+import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
 export type ClaimFolder =
   | { readonly kind: 'missing' | 'empty' }
