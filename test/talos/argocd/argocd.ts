@@ -147,7 +147,7 @@ async function expectSelfManaged(lab: Lab, git: GitRepository): Promise<void> {
     expect.soft(text).not.toContain('not in sync');
   }
 
-  expect.soft(await ask(lab, 'plan')).toMatch(/not in effect: version .*No step is planned/);
+  expect.soft(await ask(lab, 'plan')).toMatch(/No step is planned.*not in effect: version /);
 }
 
 /** Exactly the workloads with these prefixes exist, and they are ready. Returns them. */

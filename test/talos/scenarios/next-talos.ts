@@ -39,7 +39,7 @@ async function upgradeWithNewKind(lab: Lab): Promise<void> {
   const { text } = await lab.ichor('plan', 2);
   await lab.ichor('apply --yes --confirm send:SysctlConfig,interrupt:cp-1');
 
-  expect(text.match(/no notes for this release/g)).toHaveLength(1);
+  expect(text.match(/no upgrade notes for Talos/g)).toHaveLength(1);
   expect(text).not.toContain('4321');
   expect((await runningImage(lab)).talos).toBe('v1.14.1');
   expect(await configOf(lab, 'cp-1')).toContain('kind: SysctlConfig');

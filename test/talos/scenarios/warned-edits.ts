@@ -43,7 +43,9 @@ export const warnedEdits: Scenario = {
       .soft(await planOf(({ nodes }) => Object.assign(nodes['w-1'] ?? {}, { taints: { gpu: 'NoSchedule' } })))
       .toMatch(/no node can schedule a new pod of [^[]*shop\/web/);
     expect.soft(await planOf(kubelet({ extraArgs: { 'cloud-provider': 'external' } }))).toContain('cloud-controller-m');
-    expect.soft(await planOf((file) => (file['certSANs'] = ['other.lab.test']))).toContain('loses k8s.lab.test');
+    expect
+      .soft(await planOf((file) => (file['certSANs'] = ['other.lab.test'])))
+      .toContain('will no longer include k8s.lab.test');
 
     for (const { patch } of [
       flag('controllerManager', 'controllers', '*,tokencleaner,-replicaset'),
