@@ -58,7 +58,7 @@ test.runIf(canMakeTerminal())(
       ['Create a data volume', ENTER],
       ['S3 bucket', ENTER],
       ['URL of an empty Git repository', `https://git.example/ops${ENTER}`],
-      ['Token', `q7x2-k9v4${ENTER}`],
+      ['Access token', `q7x2-k9v4${ENTER}`],
       ['Addresses for load balancers', ENTER],
     );
 

@@ -236,7 +236,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     const ended = await Promise.all(
       restarted.map(async (machine, index) => {
         const { node } = MACHINES[index] ?? {};
-        await server.waitFor(`${node}: is installed`);
+        await server.waitFor(`${node} is installed, so its config is no longer served`);
         machine.pressEnter();
         await server.waitFor(`${node} is waiting for a config because it is already installed`, 1, LONGEST_MS);
         return machine.end();
