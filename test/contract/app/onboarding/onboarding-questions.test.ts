@@ -37,7 +37,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
   const said = await ichor(INIT, 0, user);
 
   expect(user.asked.filter((question) => question.includes('erases Windows;'))).toHaveLength(3);
-  expect(said).toContain('erases Windows on /dev/sda of cp-1, cp-2, cp-3.');
+  expect(said).toContain('erases Windows from /dev/sda on cp-1, cp-2, cp-3.');
   expect(file()).toMatchObject({
     network: { vip: '10.0.4.10', cni: 'flannel' },
     nodes: { 'cp-3': { address: '10.0.4.53', install: { disk: { serial: 'S53' } } } },

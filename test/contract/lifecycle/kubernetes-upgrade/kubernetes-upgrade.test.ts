@@ -70,7 +70,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
     ]
   `);
   expect(plan.findings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/updates .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
+    expect.stringMatching(/will update .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
     'Kubernetes v1.36.3 has a later patch release',
     expect.stringContaining('cannot be reverted, because a new Kubernetes minor version'),
   ]);
