@@ -166,7 +166,7 @@ export const CLOCKS_APART = "its clock differs from this computer's";
 /** Maps errors that are normal during a reboot to fixed texts, so that a wait message does not change with every poll. */
 export function shortErrorText(reason: unknown): string {
   if (isTalosError(reason, 'deadline')) return 'no answer';
-  if (isTalosError(reason, 'unreachable')) return 'the connection failed';
+  if (isTalosError(reason, 'unreachable')) return 'no connection';
 
   // apid answers, and machined behind it does not.
   if (isTalosError(reason, 'not-available-yet')) return 'Talos is starting or stopping';

@@ -519,7 +519,7 @@ const NOWHERE: FailedContact = {
   why: 'its address is not known and no machine with its identity was found',
 };
 
-const PORT_CLOSED = { kind: 'unreachable', code: 'unreachable', why: 'the connection failed' } as const;
+const PORT_CLOSED = { kind: 'unreachable', code: 'unreachable', why: 'no connection' } as const;
 
 function isSilence({ reached }: ClosedConnection): boolean {
   return reached.kind === 'unreachable' && (reached.code === 'unreachable' || reached.code === 'deadline');
