@@ -90,7 +90,7 @@ test('without its scratch file, or with a containerd.toml that disables it, the 
   expect(disabled).toMatchObject({
     state: 'waiting',
     message: expect.stringContaining(
-      'held back: /etc/cri/containerd.toml names io.containerd.snapshotter.v1.blockfile: add a patch that writes the file',
+      'held back: /etc/cri/containerd.toml contains io.containerd.snapshotter.v1.blockfile: add a patch that writes the file',
     ),
   });
   expect(early).toMatchObject({

@@ -30,7 +30,7 @@ const COMMANDS = {
 };
 
 test.each([
-  ['own.yaml', 'ichor: 1\n', 'a cluster file', 'ichor check own.yaml'],
+  ['own.yaml', 'ichor: 1\n', '(a|an Ichor) cluster file', 'ichor check own.yaml'],
   ['plane.yaml', config('controlplane'), 'of a control plane', 'import talosctl plane.yaml'],
   ['plane-mc.yaml', resource(config('controlplane')), 'of a control plane', 'import talosctl plane-mc.yaml'],
   ['worker.yaml', config('worker'), 'of a worker', NO_WAY],

@@ -63,7 +63,7 @@ const withNames = (names: string): string => `${FILE}certSANs: [${names}]\n`;
 const named = once(() => broughtUp(withNames('k8s.lab.test, 10.0.4.11')));
 
 test.each([
-  ['other.lab.test', [expect.stringContaining('loses k8s.lab.test,')]],
+  ['other.lab.test', [expect.stringContaining('will no longer include k8s.lab.test,')]],
   ['k8s.lab.test, other.lab.test', []],
 ])("a name that leaves the API server's certificate is a warning: %s", async (names, expected) => {
   expect(await messagesOf(await edited(withNames(names), {}, named), 'certificate-name-dropped')).toEqual(expected);

@@ -88,7 +88,7 @@ test("a run that waits in vain for a wiped machine ends with the boot server's a
 
   expect(wipes).toEqual(['w-1']);
   expect(world.events.find(({ kind }) => kind === 'step-failed')).toMatchObject({
-    message: expect.stringContaining('w-1 to come up in maintenance; the boot server said no'),
+    message: expect.stringContaining('w-1 to come up in maintenance mode; the boot server said no'),
     hint: 'Ask it why.',
   });
 });

@@ -110,7 +110,7 @@ test('a control plane that was kept with its etcd while the others were wiped: n
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('bootstrap-etcd');
   expect(plan.findings.find(({ rule }) => rule === 'etcd-kept-alone')).toMatchObject({
     node: 'cp-2',
-    message: expect.stringContaining('while cp-1, cp-3 have none'),
+    message: expect.stringContaining('and cp-1, cp-3 have no data'),
     hint: expect.stringContaining('talosctl -n 10.0.4.102 reset --system-labels-to-wipe EPHEMERAL'),
   });
   expect(birthsBeside).toBe(1);
