@@ -74,7 +74,7 @@ describe('a medium with the former Talos', () => {
 
     const { exit, hint = '' } = await (await homeLab(lab({ boot, talos: 'v1.13.10' }), { inside })).apply();
 
-    expect([exit, /update (.*?):/.exec(hint)?.[1]]).toEqual([0, medium]);
+    expect([exit, /update (.*?)\. Otherwise/.exec(hint)?.[1]]).toEqual([0, medium]);
   });
 
   test('is a fault in the status once the node has booted it', async () => {
