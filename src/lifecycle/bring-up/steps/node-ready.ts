@@ -65,7 +65,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   if (step.args.cni === 'none' && kubernetes.value.waitsForCni) {
     const unmet = stage.unmet.filter((condition) => condition.name !== 'nodeReady');
     if (unmet.length > 0) return pending(talosWait(step.node, { ...stage, unmet }));
-    return done(`registered with kubelet ${kubernetes.value.kubelet}; waits for a CNI`);
+    return done('the Node is registered and waits for a CNI');
   }
 
   return pending(`Node ${step.node} to be Ready (${notReadyReason(kubernetes.value)})`);
