@@ -65,8 +65,8 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
 
   // A run reaches the add-ons only through a control plane of the file.
-  const hasNoWayIn = controlPlanes(cluster).every(({ name }) => draft.barred.has(name));
-  if (observation.platform?.kind === 'unread' && hasNoWayIn) return [];
+  const isUnread = observation.platform?.kind === 'unread';
+  if (isUnread && controlPlanes(cluster).every(({ name }) => draft.barred.has(name))) return [];
 
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
   if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(draft, recipe)];
