@@ -360,8 +360,7 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
   if (spare < 0) return { word, tone: 'bad', detail: 'no quorum' };
   if (alarms.length > 0) return { word, tone: 'bad', detail: `alarm: ${alarms.join(', ')}` };
 
-  const detail =
-    spare === 0 ? 'has quorum, but cannot lose a member' : `has quorum, and can lose ${counted(spare, 'member')}`;
+  const detail = spare === 0 ? 'cannot lose a member' : `can lose ${counted(spare, 'member')}`;
   return { word, tone: healthy < etcd.size ? 'warning' : 'good', detail };
 }
 
