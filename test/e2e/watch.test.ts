@@ -18,7 +18,7 @@ test('the service needs only the file and its secrets, and SIGTERM ends it with 
   await machines.waitFor('SIMULATED');
   const watch = box.start('watch --world world.json --listen 127.0.0.1:0 --alert-after 0 --timeout 86400'.split(' '));
   running.push(watch);
-  await watch.waitFor('cp-1 is in maintenance mode');
+  await watch.waitFor('cp-1: The node is in maintenance mode');
 
   const url = `http://${/"listen":"(.*?)"/.exec(watch.output())?.[1]}`;
   expect(await (await fetch(`${url}/healthz`)).text()).toBe('ok\n');
