@@ -35,7 +35,9 @@ export async function rehearseRestore(
   const used = secretKeys.map((key) => withServedSample(key, served));
   const keys = await chooseKeys(host, { path: file.path, archive: inspection.archive, used }, cluster);
   const notChecked = [
-    ...(served === undefined ? ['The backup was not loaded into etcd: `etcd` is not on the PATH.'] : []),
+    ...(served === undefined
+      ? ['Ichor did not test the backup in a local etcd, because `etcd` is not on the PATH.']
+      : []),
     ...(keys === undefined ? ['No Secret was decrypted: neither the backup nor a cluster file has a bundle.'] : []),
     ...(secretKeys.length === 0 ? ['No Secret was decrypted: the snapshot contains no encrypted Secrets.'] : []),
   ];

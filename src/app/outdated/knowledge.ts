@@ -133,7 +133,7 @@ async function fetchReleases(
   findLogin: FindChartLogin,
 ): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
-    throw new Error('the simulator does not look up these releases');
+    throw new Error('a simulation does not query the internet');
 
   const opened = await withCredentials(host, feed, findLogin);
   using deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);

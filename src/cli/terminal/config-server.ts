@@ -9,7 +9,7 @@ export function renderConfigServerEvent(event: ConfigServerEvent): string {
 function describe(event: ConfigServerEvent): string {
   switch (event.kind) {
     case 'armed':
-      return `${event.node} is armed until ${clockTime(event.until)}. The first matching machine will receive this node's config.`;
+      return `${event.node} is armed: it can fetch its config once, until ${clockTime(event.until)}`;
     case 'waiting':
       return `${waitingText(event)}\n  the machine is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
     case 'approved':

@@ -163,7 +163,7 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
   );
 
   return [
-    ...failures.map(([failure, sources]) => `Ichor could not read ${sources}: ${failure}.`),
+    ...failures.map(([failure, sources]) => `Ichor could not read the releases of ${sources}: ${failure}.`),
     ...ages.map(([age, names]) => `Versions for ${names} come from ${age}.`),
   ];
 }

@@ -179,7 +179,7 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
       : [
           `Through its BMC: ${commandSnippet('power boot', node, `--from cd --url ${iso}`)}. On the console, ${entry}.`,
         ]),
-    `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: select it in ${menu}, and ${entry}. Then boot from it again.`,
+    `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: select it in ${menu}. In the Talos menu, ${entry}. Then boot from ${node.proxmox === undefined ? 'the USB drive' : 'the ISO'} again.`,
   ];
 }
 

@@ -189,7 +189,7 @@ test('a rehearsal decrypts a Secret with the bundle in the backup, and says that
   expect(stdout).toContain(
     `Key "key2" from the backup's secrets.yaml successfully decrypted Secret kube-system/bootstrap-token-`,
   );
-  expect(stdout).toContain('The backup was not loaded into etcd');
+  expect(stdout).toContain('did not test the backup in a local etcd');
 });
 
 test('a restore brings back a lost bundle, and sets the running cluster back only with its own consent', async () => {

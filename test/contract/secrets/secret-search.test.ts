@@ -50,7 +50,7 @@ test.each(['--git', '--staged'])(
     const said = await ichor(`secrets check ${flag}`, { cwd: 'talos', code: 1 });
 
     expect(said).toContain('ichor secrets encrypt ../kubernetes/db.yaml');
-    expect(said).toMatch(/Searched \d+ \w+ files across the repository, and skipped 1 /);
+    expect(said).toMatch(/Searched \d+ \w+ files in the repository for secrets, and skipped 1 /);
     expect(said).not.toContain('untracked.yaml');
   },
 );

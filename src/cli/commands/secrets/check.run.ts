@@ -53,7 +53,7 @@ function searchedLines(
   if (files !== undefined) {
     const skipped = files.skipped === 0 ? '' : `, and skipped ${files.skipped} (binary, over 64 MiB or a submodule)`;
     lines.push(
-      `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} across the repository${skipped}.`,
+      `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} in the repository for secrets${skipped}.`,
     );
   }
 
