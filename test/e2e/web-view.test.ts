@@ -176,6 +176,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await fold('Doctor').getByText('no further problem').waitFor();
     await card('Nodes')
       .getByText(/0\.10 on \d+ CPUs/)
+      .first()
       .waitFor();
     await fold('Alerts').getByText('1 active').waitFor();
     expect(await card('Nodes').innerText()).toMatch(/w-1\s+unreachable/);

@@ -13,6 +13,7 @@ export const nodesSchedulable: HealthCheck = {
       const nodes = await session.nodes({ signal: input.signal });
       const cordoned = nodes.filter((node) => node.unschedulable).map((node) => node.name);
       if (cordoned.length === 0) return succeeded(counted(nodes.length, 'node'));
+
       const isIntended =
         input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByUser(node));
       const message = `${cordoned.join(', ')} ${plural(cordoned.length, 'is', 'are')} cordoned`;

@@ -249,6 +249,10 @@ test('status names the PVCs of a dead node, with the ages of their backups', asy
   world.simulation.fault(NODE, { kind: 'dead' });
 
   expect(await causesOf(world)).toMatchObject([
-    { rule: 'volumes-on-dead-node', nodes: [NODE], evidence: [expect.stringMatching(/^default\/notes \(backup (\d+|less than a) minutes? old\)/)] },
+    {
+      rule: 'volumes-on-dead-node',
+      nodes: [NODE],
+      evidence: [expect.stringMatching(/^default\/notes \(backup (\d+|less than a) minutes? old\)/)],
+    },
   ]);
 });
