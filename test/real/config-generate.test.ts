@@ -108,9 +108,9 @@ function made(path: string, stdout: string): Readonly<Record<string, string>> {
 }
 
 describe.each([
-  ['1.13.9', 'a-contract-1.11'],
-  ['1.14.1', 'b-contract-1.14'],
-])('talosctl %s', (version, secrets) => {
+  ['1.13.9', 'a-contract-1.11', '1.36.3', '1.36.3'],
+  ['1.14.1', 'b-contract-1.14', '1.37.0', '1.37.1'],
+])('talosctl %s', (version, secrets, theirDefault, ourDefault) => {
   const name = `talosctl-${version}`;
   const talosctl = real(name);
   if (talosctl === undefined) process.stderr.write(`skipped: configs beside the real ${name} (${howToBuild(name)})\n`);
@@ -136,7 +136,11 @@ describe.each([
     const answered = await runInProcess(['config', 'generate', '--talos', `v${version}`, ...words], ours);
 
     expect(answered.code === 0, `talosctl: ${asked.stderr}\nichor: ${answered.stderr}`).toBe(asked.status === 0);
-    if (asked.status === 0) expect(made(ours, answered.stdout)).toEqual(made(theirs, asked.stdout));
+    if (asked.status !== 0) return;
+
+    // Ichor has one default Kubernetes for each Talos minor, which is that of a later patch release than 1.14.1.
+    const expected = JSON.stringify(made(theirs, asked.stdout)).replaceAll(`:v${theirDefault}`, `:v${ourDefault}`);
+    expect(made(ours, answered.stdout)).toEqual(JSON.parse(expected));
   }
 
   test.skipIf(talosctl === undefined).each(CALLS.map((options) => [options.join(' '), options] as const))(
