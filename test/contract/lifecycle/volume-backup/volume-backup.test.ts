@@ -31,6 +31,7 @@ const DATA_VOLUME = `volumes:
   local-path-provisioner: { maxSize: 5GiB, minSize: 1GiB, disk: system }
 `;
 const HOUR = 3_600_000;
+const BACKUP_JOB = { apiVersion: 'batch/v1', plural: 'cronjobs', namespace: 'volume-backup', name: 'backup-w-1' };
 const DEPLOYMENT = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'default', name: 'notes' };
 
 const restore = (more = {}) => operations.restoreVolumes({ volumes: ['default/notes'], ...more });
@@ -68,9 +69,16 @@ test.each([
   expect(rules(findings).includes('error feature-install')).toBe(isError);
 });
 
-test('a node that is missing from the file keeps its backup job', async () => {
-  const { world } = await withNotes();
-  const outdated = await operatorWorld(fileWithBackups('', FILE.replace(/^ {2}w-1:.*\n/m, '')), { inside: world });
+test.each([
+  ['alone', '', 'on'],
+  ['beside a new schedule', 'schedule: "0 4 * * *"', 'on'],
+  ['while it is off', '', 'off'],
+] as const)('a node that is missing from the file keeps its backup job: %s', async (_, options, power) => {
+  const world = await backedUpWorld();
+  const outdated = await operatorWorld(fileWithBackups(options, FILE.replace(/^ {2}w-1:.*\n/m, '')), { inside: world });
+  const readJob = () => world.withKubernetes(({ objects }) => objects.get(BACKUP_JOB));
+  const before = await readJob();
+  if (power === 'off') world.simulation.power(NODE, 'off');
 
   const { plan, exit } = await outdated.apply();
 
@@ -78,7 +86,9 @@ test('a node that is missing from the file keeps its backup job', async () => {
     expect.arrayContaining(['node-unnamed', 'volume-backup-held']),
   );
   expect(exit).not.toBe(0);
-  expect((await world.plan()).plan.steps).toEqual([]);
+  expect(at(before, 'spec', 'schedule')).toBe('0 3 * * *');
+  expect(at(await readJob(), 'spec')).toEqual(at(before, 'spec'));
+  if (power === 'on') expect((await world.plan()).plan.steps).toEqual([]);
 });
 
 test('a mistyped MAC of the only control plane plans no add-on, which could only wait', async () => {
