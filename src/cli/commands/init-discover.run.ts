@@ -191,7 +191,7 @@ function requireCount({ machines, skipped }: Pick<FoundMachines, 'machines' | 's
       hint: [
         'Boot the machines from the Talos ISO, with Secure Boot off (an image writer such as balenaEtcher puts it on a USB drive):',
         `  ${plainIsoUrl(talos && fullVersion(talos))}`,
-        'Each machine shows its IP address on its console. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
+        'The machines show their IP addresses on their consoles. This computer must reach TCP port 50000 at those addresses. On a Mac, allow the terminal to use the local network.',
         startOverHint(skipped),
       ].join('\n'),
     });
